@@ -8,23 +8,21 @@ import { withoutUnreadable } from "../error-details.ts";
 import { listBundles, readHistory } from "../git/bundle-history.ts";
 import type { Repository } from "../git/repository.ts";
 import { HubClient } from "../hub-client.ts";
+import { ANSWER_MS } from "./ask-hub.ts";
 import { type SiteAgent, siteAgents } from "./site-agents.ts";
 
-/** Signing needs no hub, so a hub that is down must not delay it for long. */
-export const ANSWER_MS = 5_000;
 const LISTED_SITES = 20;
+const REFUSAL = "they refuse this version and keep what they run";
 
-export interface AgentNeed {
+interface AgentNeed {
   /** This is the oldest agent version that is new enough. */
   needed: string;
   isConcerned(site: { id: string }): boolean | Promise<boolean>;
-  /** Says what happens at sites with an older agent, as in `they keep their present version`. */
-  effect: string;
 }
 
-/** Names the sites whose agent is too old. */
+/** Names the sites whose agent is older than the `minAgent` of a version. */
 export function warnOfOldAgents(context: CliContext, need: AgentNeed): Promise<void> {
-  const which = `with an agent before ${need.needed} (${need.effect})`;
+  const which = `with an agent before ${need.needed} (${REFUSAL})`;
   return warnWithHub(context, which, async (hub) => oldAgentWarnings(await siteAgents(hub), need));
 }
 
@@ -56,7 +54,7 @@ export async function warnOfNewerBundles(
       if (ids.length === 0) continue;
       warnings.push(
         `${name} ${version} needs agent ${minAgent} or newer, so agent ${agent} cannot run these sites: ${listFirst(ids, LISTED_SITES)}. ` +
-          `Agents from 0.6.0 on do not hand over to it, but older agents do. First roll out a version of ${name} that agent ${agent} can render.`,
+          `Their present agents do not hand over to it. First roll out a version of ${name} that agent ${agent} can render.`,
       );
     }
     return warnings;
@@ -98,7 +96,7 @@ async function warnWithHub(
 }
 
 async function oldAgentWarnings(sites: readonly SiteAgent[], need: AgentNeed): Promise<string[]> {
-  const { needed, isConcerned, effect } = need;
+  const { needed, isConcerned } = need;
   const old: SiteAgent[] = [];
   for (const site of sites) {
     const isOld = site.agent !== null && !isAtLeast(site.agent, needed);
@@ -109,5 +107,5 @@ async function oldAgentWarnings(sites: readonly SiteAgent[], need: AgentNeed): P
     old.map(({ id, agent }) => `${id} (${agent})`),
     LISTED_SITES,
   );
-  return [`these sites have an agent before ${needed}, so ${effect}: ${names}; upgrade their agents`];
+  return [`these sites have an agent before ${needed}, so ${REFUSAL}: ${names}; upgrade their agents`];
 }

@@ -30,13 +30,13 @@ export async function previewRollback(
   if (hub === null) return null;
   try {
     const preview = await askForPreview(hub.client, name, withVersion(text, version));
-    // After a restart, a hub of 0.11.0 refuses an earlier version here, but not after the merge.
+    // A hub that cannot read the files of a version yet tries again after the merge.
     if (preview.refused?.startsWith("unreachable")) throw new AppError("unreachable", "the hub cannot tell yet");
     if (preview.refused !== null) notice("waiting", paths, `the hub starts no run for ${file}: ${preview.refused}`);
     return preview;
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    // `apply` does the same without the preview, so an older hub must not fail the scheduled job.
+    // `apply` does the same without the preview, so a failed request must not fail the scheduled job.
     if (signing.dryRun) notice("not checked", [], `where the sites of ${name} roll back to: ${error.message}`);
     return null;
   }

@@ -133,8 +133,8 @@ async function revertHotfix(
 }
 
 /**
- * Before 0.10.0, `apply` ignored the revert of a hotfix. The sites may have run that hotfix for
- * months since, so an upgrade of the pipeline must not roll them back.
+ * A revert without `APPLY_TRAILER` in its history is from a time when `apply` ignored the revert of a
+ * hotfix. The sites may have run that hotfix for months since, so they must not roll back now.
  */
 async function precedesUpgrade(folder: string, deleted: string): Promise<boolean> {
   const revert = await gitText(folder, ["rev-list", "-1", "--first-parent", "HEAD", "--", deleted]);

@@ -127,7 +127,7 @@ function differenceAt(
   const behind = row.behind?.find(({ bundle }) => bundle === spec.bundle);
   const hasFailed = [item?.failed, ...(item?.refused ?? [])].some((each) => each?.digest === digest);
   if (hasFailed || (behind && (!behind.needsPerson || HELD_OR_FAILED.has(behind.reason)))) return null;
-  // Hubs before 0.6.0 name neither the blockers nor the sites that are behind.
+  // An archived run has no `blockers`.
   if (behind === undefined) return run.blockers !== undefined && run.verbs.includes("start") ? noRun : null;
   return {
     cause: `${lacks} (${behind.reason})`,

@@ -49,8 +49,5 @@ health: { holdFor: 1m, deadline: 30m }
 
 # The Deployment of the old version goes, and it is all that the bundle has.
 prune: { share: 100% }
-
-# Older agents cannot run a trial: upgrade them with \`skerry-agent install\`.
-minAgent: 0.2.0
 `;
 }

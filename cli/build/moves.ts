@@ -10,9 +10,8 @@ import { withAnnotation } from "./content/add-annotations.ts";
 import { locationIn, type ObjectFile } from "./content/manifests.ts";
 
 /**
- * `movesTo` in bundle.yaml reaches the sites as an annotation on each object, because older agents
- * and hubs would refuse a new field in the manifest. Jobs get it too, so that both bundles may have
- * a Job of the same name.
+ * `movesTo` in bundle.yaml reaches the sites as an annotation on each object. Jobs get it too, so
+ * that both bundles may have a Job of the same name.
  */
 export function addMoveAnnotations(
   files: readonly ObjectFile[],

@@ -18,13 +18,19 @@ export async function lacksOnlyBundleYaml(folder: string): Promise<boolean> {
   return !files.includes("bundle.yaml") && files.some((file) => file !== EXAMPLE && !isUnfinished(file));
 }
 
+/** These lines of a new bundle.yaml say what the hub may ask of sites. */
+export const REPAIR_LINES: string = `# Allows \`skerry site restart\` and \`skerry site suspend\`.
+repair: { sites: {}, restart: true, suspendAtMost: 4h }
+# Allows \`skerry site logs\` and "Logs" in the web UI. Leave it out if your logs contain secrets.
+logs: { sites: {} }
+`;
+
 /** Returns the paths of the new files. An interrupted call can be repeated. */
 export async function createBundle(
   repository: string,
   name: string,
   root: RootDocument,
   journal: Journal,
-  repairLines: string,
 ): Promise<string[]> {
   // Without a delegation, the first release adds one for the namespaces of the objects.
   const namespaces = delegationFor(root, name)?.namespaces ?? [];
@@ -41,7 +47,7 @@ export async function createBundle(
   await writeJournaled(join(repository, manifestFile), manifest, journal);
   await writeJournaled(
     join(repository, bundleFile),
-    schemaComment(repository, folder, "bundle") + bundleYaml(name, repairLines),
+    schemaComment(repository, folder, "bundle") + bundleYaml(name),
     journal,
   );
   return [manifestFile, bundleFile];
@@ -62,7 +68,7 @@ data: { greeting: hello }
 `;
 }
 
-function bundleYaml(name: string, repairLines: string): string {
+function bundleYaml(name: string): string {
   return `kind: BundleSource/v1
 name: ${nameInYaml(name)}
 # Raise the version with every release. A published version is never replaced.
@@ -87,7 +93,7 @@ restartOnChange: true
 # The oldest version that a site may roll back to: an age, a version, \`previous\` or \`this\`.
 floor: 30d
 
-${repairLines}
+${REPAIR_LINES}
 # Differences between sites. Write \${REPLICAS} in a value of an object. Other \${...} stay as they are.
 # variables:
 #   REPLICAS: { type: integer, min: 1, max: 5, default: 1, settable: hub }

@@ -28,7 +28,7 @@ export function variableHint(text: string, declared: readonly string[]): string 
 
 /** Returns the warning for a quoted number or boolean in a field whose type is unknown. */
 export function quotesHint(variable: string): string {
-  return `\`"${variable}"\` becomes text because of its quotes, but Skerry 0.1.0 kept its type: for a number or a boolean, write \`${variable}\` without quotes, and not inside {} or []; for text, write \`!!str "${variable}"\``;
+  return `\`"${variable}"\` becomes text because of its quotes: for a number or a boolean, write \`${variable}\` without quotes, and not inside {} or []; for text, write \`!!str "${variable}"\``;
 }
 
 /** Returns a warning about the first declared variable between `$${` and the next `}`, or null. */
@@ -36,7 +36,7 @@ export function escapeHint(text: string, declared: readonly string[]): string | 
   for (const [, inner = ""] of text.matchAll(/\$\$\{([^}]*\}?)/g)) {
     const [variable, name = ""] = /(?<!\$)\$\{(\w+)\}$/.exec(inner) ?? [];
     if (!declared.includes(name)) continue;
-    return `\`${variable}\` inside \`$\${...}\` is replaced, but Skerry 0.1.0 left it as text: for the value, write \`\${...${variable}}\`; for the text, write \`$\${...$${variable}}\``;
+    return `\`${variable}\` inside \`$\${...}\` is replaced: for the value, write \`\${...${variable}}\`; for the text, write \`$\${...$${variable}}\``;
   }
   return null;
 }

@@ -85,8 +85,6 @@ export function joinCommand(context: CliContext): Command {
       "keep the folder joins/, which Git ignores: it has secrets, and `skerry site accept` needs them",
     );
     if ((planned.network?.proxy ?? NONE) !== NONE) context.print(...PROXY_AND_IMAGES);
-    if (planned.network !== undefined)
-      context.print("join files with network settings need skerry-agent 0.6.0 or newer");
     const problem = upgradeProblem(roots.newest.document, batch.sites);
     if (problem !== null) context.print(problem);
   });

@@ -9,7 +9,6 @@ import {
   SETTING_NAMES,
 } from "../../shared/documents/network-settings.ts";
 import { AppError } from "../../shared/errors.ts";
-import { SINCE } from "../../shared/features.ts";
 import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { type OutputOption, wantsData } from "../../shared/output/option.ts";
@@ -88,10 +87,7 @@ async function signSettings(
   const selection =
     sites.length > 0 ? { site: await siteIdsInRepository(context, sites) } : { selector: options.selector ?? "" };
   const signing = await openSigningContext(context, options);
-  await setVariables(signing, variables, selection, {
-    needed: SINCE.networkSettings,
-    effect: "they keep their present network settings",
-  });
+  await setVariables(signing, variables, selection);
   if (!signing.dryRun) context.print("`skerry network status` shows which sites use the settings");
 }
 
@@ -99,8 +95,7 @@ async function printStatus(context: CliContext, options: StatusOptions): Promise
   const all = await querySites(new HubClient(context, options), { selector: options.selector });
   if (wantsData(options.output)) return context.printData(all.flatMap(statusOf));
   const sites = all.filter((site) => statusText(site) !== "");
-  if (sites.length === 0)
-    return context.print("the hub knows of no site with signed network settings; hubs before 0.6.0 cannot show them");
+  if (sites.length === 0) return context.print("the hub knows of no site with signed network settings");
   const rows = [...Map.groupBy(sites, statusText)].map(([text, group]) => [
     listFirst(
       group.map(({ id }) => id),

@@ -15,7 +15,6 @@ import { allVersions, readHistory } from "../git/bundle-history.ts";
 import { branchHead } from "../git/repository.ts";
 import type { HubOptions } from "../hub-client.ts";
 import { HubClient } from "../hub-client.ts";
-import { requireExclusiveRollouts } from "../release/checks/partial-removal.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
 import { release } from "../release/run-release.ts";
 import { withWarningsLast } from "../release/warnings-last.ts";
@@ -116,7 +115,6 @@ export function bundleRemoveCommand(context: CliContext): Command {
   return withWatchOptions(withCommitOptions(command)).action(
     async (folder: string, options: CommitOptions & WatchOptions & { selector?: string }) => {
       const signing = await openSigningContext(context, options);
-      if (options.selector !== undefined) await requireExclusiveRollouts(context);
       const request = { folder, images: [], remove: true, selector: options.selector };
       await finish(signing, [await withWarningsLast(signing, (quiet) => release(quiet, request, options))], options);
     },

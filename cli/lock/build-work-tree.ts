@@ -32,7 +32,7 @@ export async function buildWorkTree(
     ...(await workTreeWarnings(opened)),
     ...(await lineEndingWarnings(opened, repository.commit)),
   ]);
-  const { draft, ...locked } = await lockSources(await withBundleYaml(opened, async () => ""), "none", context.env);
+  const { draft, ...locked } = await lockSources(await withBundleYaml(opened), "none", context.env);
   const root = await rootForCheck(current, draft, context.now);
   const build = (folder: Draft) =>
     context.progress.during(`building ${path}`, () => tryBuild(repository, folder, root, history));

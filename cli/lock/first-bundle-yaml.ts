@@ -8,14 +8,15 @@ import { isNamespaced } from "../../shared/render/delegation-check.ts";
 import { readBundle } from "../build/build-bundle.ts";
 import { MANIFEST } from "../build/content/read-content.ts";
 import { ErrorList } from "../build/error-list.ts";
+import { REPAIR_LINES } from "../build/new-bundle.ts";
 import { nameInYaml } from "../build/yaml-text.ts";
 import { type Draft, withFile } from "../checkout/draft.ts";
 import { namespacesOf } from "../checkout/extend-root.ts";
 import { filesAt, readTexts } from "../git/repository.ts";
 import { schemaComment } from "../sign/editor-schemas.ts";
 
-/** Adds a bundle.yaml unless the folder has one. `lastLines` gives the end of a new file. */
-export async function withBundleYaml(draft: Draft, lastLines: () => Promise<string>): Promise<Draft> {
+/** Adds a bundle.yaml unless the folder has one. */
+export async function withBundleYaml(draft: Draft): Promise<Draft> {
   const { folder, path } = draft;
   const name = posix.basename(path);
   const manifests = (await filesAt(folder, draft.treeish, `${path}/`)).filter((file) => MANIFEST.test(file.path));
@@ -23,7 +24,7 @@ export async function withBundleYaml(draft: Draft, lastLines: () => Promise<stri
   if (files.includes("bundle.yaml")) return draft;
   const chart = chartContent(name, path, files);
   const texts = chart === null ? (await readTexts(folder, manifests)).map(({ text }) => text) : [];
-  const end = secretVariablesLine(texts) + (await lastLines());
+  const end = secretVariablesLine(texts) + REPAIR_LINES;
   const withContent = (content: string): Promise<Draft> =>
     withFile(
       draft,

@@ -25,7 +25,7 @@ export async function updateLock(
   journal: Journal,
 ): Promise<string[]> {
   // The first release writes bundle.yaml, because some of its lines depend on the hub.
-  const opened = { ...(await withBundleYaml(await openDraft(repository, path), async () => "")), edits: new Map() };
+  const opened = { ...(await withBundleYaml(await openDraft(repository, path))), edits: new Map() };
   const { draft: folder, charts, commits } = await lockSources(opened, "all", env);
   const { files, faults } = await readBundle(folder);
   if (faults.length > 0) throw combineErrors(faults);

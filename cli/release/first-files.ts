@@ -1,6 +1,5 @@
 /** This file has the rollout file that a bundle's first release writes. People edit it later. */
 
-import { SINCE } from "../../shared/features.ts";
 import { nameInYaml } from "../build/yaml-text.ts";
 import { versionInYaml } from "../checkout/edit-yaml.ts";
 
@@ -14,12 +13,10 @@ const MIN_CONCURRENT = 10;
 
 export interface FleetOfNewRollout {
   sites: number;
-  /** Is true if the hub is known to be older than `SINCE.pauseForCrashes`. */
-  hasOldHub: boolean;
 }
 
 /** The waves fit a fleet of any size, because the file stays while the fleet grows. */
-export function firstRolloutYaml(bundle: string, version: string, { sites, hasOldHub }: FleetOfNewRollout): string {
+export function firstRolloutYaml(bundle: string, version: string, { sites }: FleetOfNewRollout): string {
   return `kind: Rollout/v1
 bundle: ${nameInYaml(bundle)}
 version: ${versionInYaml(version)}
@@ -30,7 +27,7 @@ waves: # the first failure pauses the run; success: how many sites must be healt
 pace:
   ramp: 2 # two sites may update for each one that is healthy on the version
   concurrent: ${Math.max(MIN_CONCURRENT, Math.ceil(sites / 50))} # so many can fail before the first failure shows; keep it near 2% of a large fleet
-${hasOldHub ? "# " : ""}crashes: pause # also pause if the version crashes more than before; the hub and each skerry need ${SINCE.pauseForCrashes}
+crashes: pause # also pause if the version crashes more than before
 `;
 }
 

@@ -4,7 +4,6 @@ import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { refuseFutureEpoch } from "../../shared/verify/bundle.ts";
-import { repairLines } from "../agents/repair-keys.ts";
 import { type BuildResult, type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
 import { type BundleSource, gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
 import { lacksKey, MissingRights } from "../build/checks/missing-rights.ts";
@@ -297,7 +296,7 @@ async function updateSources(
 }
 
 /** Opens the folder as it is in the work tree, and adds a bundle.yaml if it has none. */
-export async function openBundle(context: CliContext, repository: Repository, name: string): Promise<Draft> {
+export async function openBundle(_context: CliContext, repository: Repository, name: string): Promise<Draft> {
   const path = `bundles/${name}`;
   const folders = await listFolder(join(repository.folder, "bundles"));
   if (!folders.includes(name)) {
@@ -305,7 +304,7 @@ export async function openBundle(context: CliContext, repository: Repository, na
       fix: `put the manifests into it, or name one of: ${folders.join(", ") || "(none)"}`,
     });
   }
-  return await withBundleYaml(await openDraft(repository, path), () => repairLines(context));
+  return await withBundleYaml(await openDraft(repository, path));
 }
 
 /** These settings still mean something in a version without objects. */

@@ -4,10 +4,8 @@ import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
 import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
-import { SINCE } from "../../shared/features.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
-import { isHubOlderThan } from "../agents/ask-hub.ts";
 import { lineEndingWarnings } from "../build/checks/work-tree.ts";
 import { requireDelegation } from "../build/history-position.ts";
 import { editYaml, withVersion } from "../checkout/edit-yaml.ts";
@@ -58,8 +56,7 @@ export async function reviewRelease(
   compareValues?: CompareValues,
 ): Promise<ReleaseReview> {
   const { context } = signing;
-  const hasOldHub = toSign.some(({ text }) => text === null) && (await isHubOlderThan(context, SINCE.pauseForCrashes));
-  const fleet = { sites: await countSites(signing, plan), hasOldHub };
+  const fleet = { sites: await countSites(signing, plan) };
   await requireValuesFit(plan);
   context.printNotes("warning", await lackingValueWarnings(plan));
   await warnOfLostEffects(signing, plan);

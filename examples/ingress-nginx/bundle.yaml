@@ -6,5 +6,5 @@ version: 1.0.0
 content: { helm: ingress-nginx, values: values.yaml, namespace: ingress-nginx }
 scope: [{ sites: {} }]
 requires: [{ bundle: cert-manager, atLeast: 1.0.0 }]
-# A site rolls back if it no longer reaches the hub after an update. This needs Skerry 0.10.0.
+# A site rolls back if it no longer reaches the hub after an update.
 health: { checks: [{ name: link, hub: {} }] }

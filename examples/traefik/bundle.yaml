@@ -4,5 +4,5 @@ name: traefik
 version: 1.0.0
 content: { helm: traefik, values: values.yaml, namespace: traefik }
 scope: [{ sites: {} }]
-# A site rolls back if it no longer reaches the hub after an update. This needs Skerry 0.10.0.
+# A site rolls back if it no longer reaches the hub after an update.
 health: { checks: [{ name: link, hub: {} }] }

@@ -58,7 +58,7 @@ export function otherRolloutsText(others: NonNullable<RevertView["others"]>): st
 }
 
 export function recreateWarning(sites: string): string {
-  return `If a \`recreate\` rule has replaced an object, the rollback fails at ${sites}. Agents before 0.9.0 cannot undo that, and no agent deletes the claims of a StatefulSet for it. Release the old content with the same rule instead`;
+  return `If a \`recreate\` rule has replaced a StatefulSet, the rollback fails at ${sites}, because a site does not delete volume claims for a rollback. Release the old content with the same rule instead`;
 }
 
 /** Names the unexpected effects of a revert. `rollout` is given once a person has asked for it. */

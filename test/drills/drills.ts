@@ -188,8 +188,7 @@ export const DRILLS: readonly Drill[] = [
   },
   {
     name: "The same, with the generated rollout file",
-    change: (fleet) =>
-      fleet.release("pos", {}, load(firstRolloutYaml("pos", "2.0.0", { sites: 9, hasOldHub: false })) as object),
+    change: (fleet) => fleet.release("pos", {}, load(firstRolloutYaml("pos", "2.0.0", { sites: 9 })) as object),
     effect: breaks("pos", { at: ["s-9"] }),
     expected: { reached: "all waves", back: "by themselves", isNamed: true },
     namedBy: /pos 2.0.0 is paused/,

@@ -20,7 +20,7 @@ export function dataWarnings(
 ): string[] {
   return files.flatMap(({ object, where }) => {
     const ref = refOf(object);
-    const fix = `unless prune.allow has { kind: ${ref.kind}, name: ${ref.name} }; agents before 0.3.0 do not check this`;
+    const fix = `unless prune.allow has { kind: ${ref.kind}, name: ${ref.name} }`;
     if (withClaimsRetained(object, allow) !== object)
       return [`${where("/spec/persistentVolumeClaimRetentionPolicy")}: Delete loses data, so sites use Retain ${fix}`];
     if (!mayRecreate(recreate, ref) || mayDelete(ref, allow)) return [];

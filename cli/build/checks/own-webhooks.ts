@@ -27,7 +27,7 @@ export function ownWebhookWarnings(files: readonly ObjectFile[]): string[] {
           .find((each) => each.kind !== "Service" && checksWorkload(webhook, each, files));
         if (server === undefined) return [];
         const { kind, namespace, name } = refOf(server);
-        return `${where(`/webhooks/${index}`)}: this webhook checks its own server, ${kind} ${namespace}/${name}, so it blocks the server's repair while the server is down; agents before 0.6.0 can then neither roll back nor install a fix. Exclude the server with \`namespaceSelector\` or \`objectSelector\``;
+        return `${where(`/webhooks/${index}`)}: this webhook checks its own server, ${kind} ${namespace}/${name}, so it blocks the server's repair while the server is down. Exclude the server with \`namespaceSelector\` or \`objectSelector\``;
       }),
     );
 }

@@ -42,11 +42,7 @@ export async function versionWarnings(
   source: BundleSource,
   readHistory: ReadHistory,
 ): Promise<string[]> {
-  const warnings = /^v\d/.test(source.version)
-    ? [
-        `${source.where("/version")}: agents before 0.2.0 take ${source.version} as older than any \`atLeast\`: remove the v`,
-      ]
-    : [];
+  const warnings: string[] = [];
   for (const [index, { bundle, atLeast }] of (source.policy.requires ?? []).entries()) {
     const { version } = await readRequirements(bundle, folder, readHistory);
     if (version === undefined || parseBundleVersion(version) !== null) continue;

@@ -5,19 +5,13 @@ import { isRestartable, RESTART_ANNOTATION, restartAnnotationOf } from "../../..
 import type { Overlay } from "../../../shared/render/overlays.ts";
 import type { ObjectFile } from "./manifests.ts";
 
-/**
- * Adds Skerry's own annotation, because older agents do not know the annotations of other tools and
- * would prune the object.
- */
+/** Turns the annotations of other tools into Skerry's own. This is part of the signed content. */
 export function addPruneAnnotation(file: ObjectFile): ObjectFile {
   const isSet = objectAt(file.object.metadata, "annotations")[PRUNE_ANNOTATION] !== undefined;
   return keepMarkOf(file.object) === undefined || isSet ? file : withAnnotation(file, PRUNE_ANNOTATION, "never");
 }
 
-/**
- * Passes `restartOnChange` to the sites as an annotation, because older agents and hubs would
- * refuse a new field in the manifest.
- */
+/** Passes `restartOnChange` to the sites as an annotation on each workload. */
 export function addRestartAnnotations(files: readonly ObjectFile[], overlays: readonly Overlay[]): ObjectFile[] {
   const patches = new Set(overlays.map(({ patch }) => patch));
   return files.map((file) => {

@@ -6,7 +6,6 @@ import { delegationFor } from "../../../shared/documents/root.ts";
 import { dnsLabel } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
-import { repairLines } from "../../agents/repair-keys.ts";
 import { buildBundle } from "../../build/build-bundle.ts";
 import { bundleSource } from "../../build/bundle-source.ts";
 import { createBundle, lacksOnlyBundleYaml } from "../../build/new-bundle.ts";
@@ -50,13 +49,12 @@ export function bundleCommand(context: CliContext): Command {
         throw new AppError("usage", `${name} is not a bundle name`, { fix: "use lower-case letters, digits and `-`" });
       }
       const { repository, newest } = await openFleet(context);
-      const repairs = await repairLines(context);
       if (await lacksOnlyBundleYaml(join(repository.folder, "bundles", name))) {
-        const draft = await withBundleYaml(await openDraft(repository, `bundles/${name}`), async () => repairs);
+        const draft = await withBundleYaml(await openDraft(repository, `bundles/${name}`));
         await saveDraft(draft, context.journal);
         return context.print([...draft.edits.keys()]);
       }
-      context.print(await createBundle(repository.folder, name, newest.document, context.journal, repairs));
+      context.print(await createBundle(repository.folder, name, newest.document, context.journal));
     });
   command
     .command("build <folder>")

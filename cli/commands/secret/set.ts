@@ -5,10 +5,8 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
 import { dnsLabel, formatTimestamp, variableName } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { SINCE } from "../../../shared/features.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import { listFirst } from "../../../shared/list-first.ts";
-import { type AgentNeed, warnOfOldAgents } from "../../agents/old-agents.ts";
 import { readBundleSource } from "../../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../../build/error-list.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
@@ -139,12 +137,11 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
   });
 }
 
-/** Sets values that are already known. `need` says which agents can use them. */
+/** Sets values that are already known. */
 export function setVariables(
   signing: SigningContext,
   variables: readonly (Variable & { value: string })[],
   selection: Pick<SetOptions, "site" | "selector">,
-  need: Omit<AgentNeed, "isConcerned">,
 ): Promise<void> {
   const { context } = signing;
   const options = { ...selection, return: true };
@@ -158,14 +155,13 @@ export function setVariables(
     noteSitesWithoutValue(context, before, entries, sites, options);
     return added;
   };
-  return setValues(signing, read, need);
+  return setValues(signing, read);
 }
 
 /** Sets all entries in one signed change. `read` asks for values only if the user can sign them. */
 async function setValues(
   signing: SigningContext,
   read: (before: ValuesFile, sites: readonly SignedSite[]) => Promise<OpenEntry[]>,
-  need?: Omit<AgentNeed, "isConcerned">,
 ): Promise<void> {
   const { context, checkout } = signing;
   const { folder } = checkout.repository;
@@ -200,16 +196,7 @@ async function setValues(
   );
   // An interrupted call may have left records to publish, even if the file is unchanged.
   if (file === before && changes.length === 0) return;
-  const ids = new Set(records.flatMap((record) => (entries.some((entry) => selects(entry, record)) ? record.id : [])));
   const named = changed.length > 0 ? changed : entries;
-  const names = listFirst([...new Set(named.map(({ name }) => name))], NAMED_VARIABLES);
-  const effect = `they keep running what they have, and take no version with ${names}`;
-  await warnOfOldAgents(context, {
-    needed: SINCE.secretVariables,
-    isConcerned: ({ id }) => ids.has(id),
-    effect,
-    ...need,
-  });
   await publishValues(
     signing,
     roots,

@@ -30,6 +30,6 @@ windows: [{ cron: "0 2 * * *", for: 3h, zone: UTC }] # no takeover before the ni
 waves:
   - { name: lab, ${labSites > 0 ? "sites: { ring: lab }" : "take: 1"}${approval} }
   - { name: rest }
-crashes: pause # the run pauses if a version crashes more than the one before; the hub and each skerry need 0.7.0
+crashes: pause # the run pauses if a version crashes more than the one before
 `;
 }

@@ -6,14 +6,12 @@ import type { Checkout } from "../../checkout/checkout.ts";
 import { type RolloutOfBundle, rolloutsOf, withoutPartialRemovals } from "../../checkout/rollout-files.ts";
 import { readHistory } from "../../git/bundle-history.ts";
 import { changesBetween } from "../../inspect/diff-bundles.ts";
-import { findVersion } from "../../inspect/versions.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 import { rollbackWarnings } from "../versions/rollback-warnings.ts";
-import { hasJobs } from "./unseen-changes.ts";
 
 /**
  * Says what a release means for the other versions that rollout files name. The hub orders
- * versions by their numbers, but floors and older agents follow the order of publication.
+ * versions by their numbers, but floors follow the order of publication.
  */
 export async function hotfixWarnings(checkout: Checkout, plan: ReleasePlan): Promise<string[]> {
   const { name, version, outdated, isPublished } = plan;
@@ -38,8 +36,6 @@ export async function hotfixWarnings(checkout: Checkout, plan: ReleasePlan): Pro
     const advice = `release the content of ${next} as a new version for them`;
     if (compareVersionOrder([epoch, seq], plan.position.floor) < 0) {
       warnings.push(`sites that run ${version} will refuse ${next}, which is below their floor; ${advice}`);
-    } else if (hasJobs(await findVersion(repository, name, next))) {
-      warnings.push(`agents before 0.6.0 run no Jobs when they go from ${version} to ${next}; ${advice}`);
     }
   }
   return warnings;

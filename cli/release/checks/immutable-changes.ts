@@ -39,13 +39,6 @@ export function immutableChanges(
   return [...new Set(findChanges(wasRefused ? earlier : before, after).flatMap((change) => warningOf(change) ?? []))];
 }
 
-/** Returns true if `after` recreates a workload for which `before` has no such rule. */
-export function recreatesWorkload(before: BundleVersion, after: BundleVersion): boolean {
-  return findChanges(before, after).some(
-    ({ isRecreated, workload }) => isRecreated && !mayRecreate(before.manifest.recreate, refOf(workload)),
-  );
-}
-
 function findChanges(before: BundleVersion, after: BundleVersion): ImmutableChange[] {
   return contentPairs(before, after).flatMap(([old, next]) =>
     [...next.objects].flatMap(([name, workload]) => {

@@ -1,12 +1,6 @@
 /** These warnings concern objects with which k3s or Flux installs or configures other software. */
 import { asksService } from "../../../shared/documents/health-check.ts";
-import {
-  installsRelease,
-  isSuspended,
-  releaseOf,
-  shapesRelease,
-  UNMANAGED,
-} from "../../../shared/kubernetes/helm-releases.ts";
+import { installsRelease, isSuspended, releaseOf, UNMANAGED } from "../../../shared/kubernetes/helm-releases.ts";
 import { keepMarkOf } from "../../../shared/kubernetes/keep-marks.ts";
 import {
   formatRef,
@@ -25,28 +19,14 @@ import type { BundleVersion } from "../../inspect/diff-bundles.ts";
 import { type Content, contentPairs } from "../site-content.ts";
 import { reinstallWarnings } from "./reinstall-warnings.ts";
 
-export interface InstallerWarnings {
-  warnings: string[];
-  /** Each text says what agents before 0.9.0 do with the version. */
-  ofOldAgents: string[];
-}
-
-export function installerWarnings(before: BundleVersion | null, after: BundleVersion): InstallerWarnings {
-  const [warnings, ofOldAgents] = [new Set<string>(), new Set<string>()];
+export function installerWarnings(before: BundleVersion | null, after: BundleVersion): string[] {
+  const warnings = new Set<string>();
   for (const [old, next] of contentPairs(before ?? after, after)) {
-    for (const installer of removedInstallers(old, next)) {
-      warnings.add(removalWarning(installer, after));
-      if (!isSuspended(installer))
-        ofOldAgents.add(`they delete ${nameOf(installer)}, and Helm deletes the volume claims of its release`);
-    }
+    for (const installer of removedInstallers(old, next)) warnings.add(removalWarning(installer, after));
     for (const [name, object] of next.objects) {
       const former = before === null ? undefined : old.objects.get(name);
       if (former !== undefined && old.textOf(former) === next.textOf(object)) continue;
-      if (installsRelease(object) && isSuspended(object)) {
-        if (former !== undefined && !isSuspended(former))
-          ofOldAgents.add(`a rollback deletes what they take over from ${nameOf(object)}`);
-        continue;
-      }
+      if (installsRelease(object) && isSuspended(object)) continue;
       if (!after.manifest.health.checks?.some(asksService) && hasUnseenEffect(object, next))
         warnings.add(
           `Sites cannot see the health of what ${name} installs or configures, so a wave can pass although that is broken. Add a check under health.checks in bundle.yaml.`,
@@ -54,21 +34,7 @@ export function installerWarnings(before: BundleVersion | null, after: BundleVer
       for (const text of reinstallWarnings(former, object, next, after)) warnings.add(text);
     }
   }
-  return { warnings: [...warnings], ofOldAgents: [...ofOldAgents] };
-}
-
-/** Returns true if an HTTP check asks a Service that is not among the bundle's own objects. */
-export function checksChart({
-  manifest,
-  sources,
-}: Pick<BundleVersion, "manifest"> & { sources: readonly { object: KubeObject }[] }): boolean {
-  const names = new Set(sources.map(({ object }) => formatRef(refOf(object))));
-  const asksOther = manifest.health.checks?.some(({ http, service }) => http && !names.has(`v1 Service ${service}`));
-  return asksOther === true && sources.some(({ object }) => shapesRelease(object));
-}
-
-function nameOf({ kind, metadata }: KubeObject): string {
-  return `the ${kind} ${metadata.name}`;
+  return [...warnings];
 }
 
 function removedInstallers(old: Content, next: Content): KubeObject[] {

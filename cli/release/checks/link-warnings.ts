@@ -1,5 +1,4 @@
 import { hubCheckOf } from "../../../shared/documents/health-check.ts";
-import { SINCE } from "../../../shared/features.ts";
 import { type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { BundleVersion } from "../../inspect/diff-bundles.ts";
@@ -20,7 +19,7 @@ export function linkWarnings(before: BundleVersion | null, after: BundleVersion)
   if (names.length === 0) return [];
   return [
     `This version changes ${listFirst([...new Set(names)], LISTED_OBJECTS)}. If that cuts a site off from the hub, no revert can reach the site. ` +
-      `To make such a site roll back by itself, add \`{ name: link, hub: {} }\` under health.checks in bundle.yaml, which needs Skerry ${SINCE.hubCheck} everywhere.`,
+      "To make such a site roll back by itself, add `{ name: link, hub: {} }` under health.checks in bundle.yaml.",
   ];
 }
 

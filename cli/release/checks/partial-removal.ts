@@ -10,14 +10,11 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
 import { type LabelSelector, matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { SINCE } from "../../../shared/features.ts";
 import { listFirst } from "../../../shared/list-first.ts";
-import { isHubOlderThan } from "../../agents/ask-hub.ts";
 import { readBundleSource } from "../../build/bundle-source.ts";
 import type { Checkout } from "../../checkout/checkout.ts";
 import { type Draft, withFile } from "../../checkout/draft.ts";
 import { type RolloutOfBundle, rolloutsOf } from "../../checkout/rollout-files.ts";
-import type { CliContext } from "../../context.ts";
 import { allVersions, readSignedHistory, type SignedHistory } from "../../git/bundle-history.ts";
 import { readCommittedText } from "../../git/repository.ts";
 import type { RootChain } from "../../sign/root-chain.ts";
@@ -85,14 +82,6 @@ export async function openPartialRemoval(
     replaces: serving?.deployed ?? undefined,
     summary: `remove ${bundle} from ${listFirst(records.map(({ id }) => id).toSorted(), 10)}`,
   };
-}
-
-/** Throws `unsupported` if the hub is known to be too old, before anything is signed. */
-export async function requireExclusiveRollouts(context: CliContext): Promise<void> {
-  if (!(await isHubOlderThan(context, SINCE.exclusiveRollouts))) return;
-  throw new AppError("unsupported", `--selector needs a hub of version ${SINCE.exclusiveRollouts} or newer`, {
-    fix: "upgrade the hub first",
-  });
 }
 
 const FIRST_SETTINGS = { exclusive: true, waves: [{ name: "canary", take: "5%" }], pace: { ramp: 2 } };

@@ -1,6 +1,5 @@
 /** k3s and Flux sometimes uninstall a Helm release with its data in order to install it again. */
-import { SINCE } from "../../../shared/features.ts";
-import { failurePolicyOf, overriddenChart, releaseOf } from "../../../shared/kubernetes/helm-releases.ts";
+import { failurePolicyOf, releaseOf } from "../../../shared/kubernetes/helm-releases.ts";
 import { formatRef, groupKindOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { mayDeleteClaimsOf } from "../../../shared/render/data-protection.ts";
 import { reinstallingChange } from "../../../shared/render/flux-reinstalls.ts";
@@ -20,12 +19,12 @@ export function reinstallWarnings(
 ): string[] {
   const ref = refOf(object);
   if (groupKindOf(ref).endsWith(".helm.cattle.io"))
-    return [...movedRelease(former, object), ...policyWarnings(object, former !== undefined, content)];
+    return [...movedRelease(former, object), ...policyWarnings(object, content)];
   const change = former && reinstallingChange(former, object);
   if (!former || !change) return [];
   const data = mayDeleteClaimsOf(ref, manifest.prune.allow ?? [], releaseOf(former).namespace)
     ? "prune.allow permits that, so the data of the release is lost."
-    : `A site refuses the version if it would lose a volume claim that prune.allow does not select, but an agent before ${SINCE.guardedReinstalls} loses the data.`;
+    : "A site refuses the version if it would lose a volume claim that prune.allow does not select.";
   return [
     `This version changes the ${change} of ${formatRef(ref)}, so Flux uninstalls the Helm release and installs a new one. ${data}`,
   ];
@@ -39,20 +38,11 @@ function movedRelease(former: KubeObject | undefined, chart: KubeObject): string
   ];
 }
 
-function policyWarnings(object: KubeObject, isUpgrade: boolean, { objects }: Content): string[] {
+function policyWarnings(object: KubeObject, { objects }: Content): string[] {
   const nameOf = (kind: string): string => formatRef({ ...refOf(object), kind });
   const [chartName, configName] = [nameOf("HelmChart"), nameOf("HelmChartConfig")];
   const [chart, config] = [objects.get(chartName), objects.get(configName)];
   const policy = (config && failurePolicyOf(config)) ?? (chart && failurePolicyOf(chart));
-  if (policy === "reinstall") return [];
-  const loss = `If an upgrade of ${chartName} fails at a site with an agent before ${SINCE.guardedCharts}, k3s uninstalls the chart with its volume claims, and installs it again.`;
-  if (policy === undefined) {
-    const advice = `If the chart has data, set \`spec.failurePolicy\` of the ${(config ?? object).kind} to ${RETRY}.`;
-    return isUpgrade ? [`${loss} ${advice} \`abort\` keeps the data too, but then ${ABORT}.`] : [];
-  }
-  const overrides = `${configName} has no \`spec.failurePolicy\`, and its default \`reinstall\` can override the chart's \`${policy}\`. ${loss} Set the same policy in both.`;
-  return [
-    ...(config && overriddenChart(config) ? [overrides] : []),
-    ...(policy === "abort" ? [`${chartName} has the failure policy \`abort\`, so ${ABORT}. Prefer ${RETRY}.`] : []),
-  ];
+  if (policy !== "abort") return [];
+  return [`${chartName} has the failure policy \`abort\`, so ${ABORT}. Prefer ${RETRY}.`];
 }

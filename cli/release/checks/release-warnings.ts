@@ -1,13 +1,11 @@
 import { join } from "node:path";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { hubCheckOf } from "../../../shared/documents/health-check.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
-import { SINCE, supports } from "../../../shared/features.ts";
 import { agentVersionOf, isAgentDeployment } from "../../../shared/kubernetes/agent-deployment.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { isHubOlderThan } from "../../agents/ask-hub.ts";
+import { isAtLeast } from "../../../shared/semver.ts";
 import { warnOfNewerBundles, warnOfOldAgents } from "../../agents/old-agents.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
 import { readHistory } from "../../git/bundle-history.ts";
@@ -18,13 +16,15 @@ import { readSiteRecord, readSiteRecords } from "../../sign/write-site-records.t
 import { plannedContent } from "../describe-version.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 import { hotfixWarnings } from "./hotfix-warnings.ts";
-import { immutableChanges, recreatesWorkload } from "./immutable-changes.ts";
-import { checksChart, installerWarnings } from "./installer-warnings.ts";
+import { immutableChanges } from "./immutable-changes.ts";
+import { installerWarnings } from "./installer-warnings.ts";
 import { linkWarnings } from "./link-warnings.ts";
 import { lossWarnings } from "./loss-warnings.ts";
 import { roomWarnings } from "./room-warnings.ts";
 import { stepWarnings } from "./step-warnings.ts";
-import { hasReruns, hasRestarts, unseenChanges } from "./unseen-changes.ts";
+import { unseenChanges } from "./unseen-changes.ts";
+
+const OLDEST_AGENT = "0.12.0";
 
 /** Names the workloads and the sites at which a version will not have its whole effect. */
 export async function warnOfLostEffects({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<void> {
@@ -45,35 +45,13 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
     if (record === null || !matchesAnyPattern(record.bundles, name)) return false;
     return scope.some(({ sites }) => matchesLabels(sites, record.labels));
   };
-  const { warnings, ofOldAgents } = installerWarnings(before, built);
-  context.printNotes("warning", [...warnings, ...linkWarnings(before, built)]);
-  if (hubCheckOf(built.manifest.health.checks) !== undefined && (await isHubOlderThan(context, SINCE.hubCheck)))
-    context.printNotes("warning", [
-      `The hub is older than ${SINCE.hubCheck}, so it cannot roll out a version with a \`hub\` check. Upgrade the hub first.`,
-    ]);
-  if (before !== null && recreatesWorkload(before, built))
-    ofOldAgents.push("a revert of this version fails there, because it would have to recreate a workload");
-  if (ofOldAgents.length > 0)
-    await warnOfOldAgents(context, { needed: SINCE.restoredObjects, isConcerned, effect: ofOldAgents.join(", and ") });
-  if (checksChart(built)) {
-    const effect = "they fail this version, because it checks a Service that a Helm release installs";
-    await warnOfOldAgents(context, { needed: SINCE.guardedCharts, isConcerned, effect });
-  }
+  context.printNotes("warning", [...installerWarnings(before, built), ...linkWarnings(before, built)]);
   const deployment = built.sources.map(({ object }) => refOf(object)).find(isAgentDeployment);
   const agent = deployment === undefined ? null : agentVersionOf(deployment.name);
   if (agent !== null) await warnOfNewerBundles(context, checkout.repository, { agent, isConcerned });
-  // A release that older agents run just as well never asks the hub.
-  if (minAgent !== undefined && supports(minAgent, "restartOnChange")) {
-    const effect = "they refuse this version and keep what they run";
-    await warnOfOldAgents(context, { needed: minAgent, isConcerned, effect });
-  } else if (hasRestarts(built)) {
-    const effect = "they restart no Pod for a changed ConfigMap or Secret";
-    await warnOfOldAgents(context, { needed: SINCE.restartOnChange, isConcerned, effect });
-  }
-  if (hasReruns(built) && !supports(minAgent ?? null, "rerunOnSecretChange")) {
-    const effect = "they run no Job again for a new value of a secret variable";
-    await warnOfOldAgents(context, { needed: SINCE.rerunOnSecretChange, isConcerned, effect });
-  }
+  // The hub serves no agent that is older than `OLDEST_AGENT`, so most releases need not ask it.
+  if (minAgent !== undefined && !isAtLeast(OLDEST_AGENT, minAgent))
+    await warnOfOldAgents(context, { needed: minAgent, isConcerned });
 }
 
 async function versionBefore(repository: Repository, { name, prev }: BundleManifest): Promise<VersionContent | null> {

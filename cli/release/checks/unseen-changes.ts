@@ -6,9 +6,8 @@ import {
   isRestartable,
   restartAnnotationOf,
 } from "../../../shared/render/config-readers.ts";
-import { rerunAnnotationOf } from "../../../shared/render/job-reruns.ts";
 import type { BundleVersion } from "../../inspect/diff-bundles.ts";
-import { type Content, contentOf, contentPairs } from "../site-content.ts";
+import { type Content, contentPairs } from "../site-content.ts";
 
 /** These kinds create new Pods at each run, and so see new configuration. */
 const RUN_AGAIN: ReadonlySet<string> = new Set(["Job", "CronJob"]);
@@ -19,23 +18,6 @@ export function unseenChanges(before: BundleVersion, after: BundleVersion): stri
     [...next.objects.values()].flatMap((workload) => warningsOf(workload, old, next)),
   );
   return [...new Set(warnings)];
-}
-
-/** Returns true if a workload of the version restarts when its configuration changes. */
-export function hasRestarts(version: BundleVersion): boolean {
-  const { objects } = contentOf(version, {});
-  return [...objects.values()].some(
-    (object) =>
-      restartAnnotationOf(object) === "true" && configReadsOf(object).some(({ ref }) => objects.has(formatRef(ref))),
-  );
-}
-
-export function hasReruns(version: BundleVersion): boolean {
-  return [...contentOf(version, {}).objects.values()].some((object) => rerunAnnotationOf(object) === "true");
-}
-
-export function hasJobs(version: BundleVersion): boolean {
-  return [...contentOf(version, {}).objects.values()].some(({ kind }) => kind === "Job");
 }
 
 function warningsOf(workload: KubeObject, old: Content, next: Content): string[] {

@@ -2,10 +2,9 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { type LabelSelector, matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { SINCE } from "../../../shared/features.ts";
 import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
 import { listFirst } from "../../../shared/list-first.ts";
-import { warnOfOldAgents, warnOfSites } from "../../agents/old-agents.ts";
+import { warnOfSites } from "../../agents/old-agents.ts";
 import { rolloutsOf, withoutPartialRemovals } from "../../checkout/rollout-files.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
 import { confirm } from "../../output/confirm.ts";
@@ -68,10 +67,7 @@ export async function reviewMoves(
     );
     if (stage === "gives" || stage === "receives") {
       const [giver, receiver] = stage === "gives" ? [plan.name, other] : [other, plan.name];
-      const effect = `they do not know moves, and refuse ${receiver} as \`claimed\` while ${giver} has the objects`;
       const shared = sharedSites.get(other);
-      const isConcerned = ({ id }: { id: string }) => shared?.has(id) === true;
-      await warnOfOldAgents(context, { needed: SINCE.movedObjects, isConcerned, effect });
       const records = [...(shared?.values() ?? [])];
       const text = JSON.stringify(group.objects);
       const names = (built.manifest.secretVariables ?? []).filter((name) => text.includes(`\${${name}}`));

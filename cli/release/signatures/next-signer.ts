@@ -89,9 +89,7 @@ export async function collectSignatures(
 }
 
 function whyInvalid(signer: string, manifest: BundleManifest, waiting: WaitingVersion | null): string {
-  if (waiting?.signers.includes(signer) !== true) {
-    return `it is not valid for this build; if ${signer} uses skerry 0.7.0 or older, which also compares the address of the clone and the versions of tools, ${signer} must upgrade`;
-  }
+  if (waiting?.signers.includes(signer) !== true) return "it is not valid for this build";
   if (!hasSameContent(manifest, waiting.manifest, { ignoresPosition: true })) return "the content has changed since";
   const fields = differences(waiting.manifest as JsonObject, manifest as JsonObject).map(({ path }) =>
     jsonPointer(path),

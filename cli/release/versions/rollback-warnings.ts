@@ -11,7 +11,5 @@ export function rollbackWarnings(
 ): string[] {
   const all = published.map(({ manifest }) => ({ ...manifest, pruneAllow: manifest.prune.allow }));
   const left = all.filter(({ version }) => isHigherVersion(version, to) && !isHigherVersion(version, from));
-  const destination = all.find(({ version }) => version === to);
-  if (mayFailToRollBack(left, destination, "current")) return [recreateWarning(`the sites that run ${from}`)];
-  return mayFailToRollBack(left, destination, "old") ? [recreateWarning("the sites with an old agent")] : [];
+  return mayFailToRollBack(left) ? [recreateWarning(`the sites that run ${from}`)] : [];
 }

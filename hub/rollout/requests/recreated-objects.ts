@@ -1,4 +1,3 @@
-import { supports } from "../../../shared/features.ts";
 import { mayFailToRollBack } from "../../../shared/waves/undo-recreate.ts";
 import { commitsOf } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
@@ -16,6 +15,5 @@ export function cannotUndoRecreate(
   const commits = commitsOf(site, bundle);
   const since = commits.slice(commits.findLastIndex(({ digest }) => to.startsWith(digest)) + 1);
   const left = withRules.filter((version) => since.some(({ digest }) => version.digest.startsWith(digest)));
-  const destination = withRules.find(({ digest }) => digest === to);
-  return mayFailToRollBack(left, destination, supports(site.agent, "restoredObjects") ? "current" : "old");
+  return mayFailToRollBack(left);
 }

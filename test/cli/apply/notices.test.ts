@@ -7,7 +7,7 @@ import { BUNDLE_YAML } from "../fleet-fixture.ts";
 
 test.each([
   ["a merge", { keepsPause: true }, "apply", {}, "the pause stays"],
-  ["a merge at an older hub", {}, "apply", {}, "this merge ends that pause"],
+  ["a merge that the hub lets pass the pause", {}, "apply", {}, "this merge ends that pause"],
   ["a promotion", { keepsPause: true }, "person", {}, "this merge ends that pause"],
   ["an emergency", { keepsPause: true }, "apply", { lane: "emergency" }, "this merge ends that pause"],
 ])("the plan of %s says what becomes of a person's pause", (_name, ofHub, by, spec, words) => {

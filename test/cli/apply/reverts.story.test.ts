@@ -227,15 +227,15 @@ test("a release names the edits of a rollout file that it replaces or leaves unc
   expect((await laptop.skerry("release", "pos", "--dry-run")).text).toContain("1.4.3 replaces the version 2.0.0");
 });
 
-test("the plan of a revert or a step back warns that old agents cannot undo `recreate`", async () => {
+test("the plan of a revert or a step back warns if sites cannot undo `recreate`", async () => {
   const { host, ship } = await team();
   const bad = await ship((clone) => [
     replicas(3)(clone),
-    clone.edit(SOURCE, /$/, "recreate: [{ kind: Deployment }]\n"),
+    clone.edit(SOURCE, /$/, "recreate: [{ kind: StatefulSet }]\nprune: { allow: [{ kind: StatefulSet }] }\n"),
   ]);
   const stepBack = host.open((clone) => clone.edit("rollouts/pos.yaml", "1.4.3", "1.4.2"));
   for (const branch of [host.revert(bad.commit), stepBack])
-    expect((await host.check(branch)).text).toContain("the rollback fails at the sites with an old agent");
+    expect((await host.check(branch)).text).toContain("the rollback fails at the sites that run 1.4.3");
 });
 
 test("a hotfix that was reverted before the upgrade stays until a person names a version", async () => {

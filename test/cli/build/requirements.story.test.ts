@@ -81,7 +81,6 @@ test("versions that `atLeast` cannot compare give a warning", async () => {
   expect(await fleet.skerry("bundle", "build", "bundles/pos")).toMatchObject({
     code: 0,
     err: [
-      expect.stringMatching(/^warning: bundles\/pos\/bundle\.yaml:3 \/version: agents before 0\.2\.0 .*remove the v/),
       expect.stringMatching(
         /^warning: bundles\/pos\/bundle\.yaml:7 \/requires\/0: base has version 2026-11, which is not a semantic/,
       ),

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { immutableChanges, recreatesWorkload } from "../../../cli/release/checks/immutable-changes.ts";
+import { immutableChanges } from "../../../cli/release/checks/immutable-changes.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment } from "../../agent/reconcile/lab-site.ts";
@@ -29,13 +29,6 @@ it("warns of a new claim template, and says that `recreate` does not enlarge a c
   expect(immutableChanges(version(set("1Gi")), version(set("2Gi"), { recreate: [{ kind: "StatefulSet" }] }))).toEqual([
     expect.stringContaining("its existing claims keep their current size"),
   ]);
-});
-
-it("finds a recreated workload that old agents cannot revert", () => {
-  const rules = { recreate: [{ kind: "StatefulSet" }] };
-  expect(recreatesWorkload(version(set("1Gi")), version(set("2Gi"), rules))).toBe(true);
-  expect(recreatesWorkload(version(set("1Gi")), version(set("1Gi"), rules))).toBe(false);
-  expect(recreatesWorkload(version(set("1Gi"), rules), version(set("2Gi"), rules))).toBe(false);
 });
 
 it("does not warn of changes that Kubernetes accepts", () => {

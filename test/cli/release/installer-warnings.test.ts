@@ -11,33 +11,28 @@ const CHART = helmChart("ledger", "shop");
 const RELEASE = helmChart("ledger", "shop", { apiVersion: "helm.toolkit.fluxcd.io/v2", kind: "HelmRelease" });
 const annotated = (annotations: JsonObject): KubeObject => ({ ...CHART, metadata: { ...CHART.metadata, annotations } });
 const CHECKED = { health: { checks: [{ name: "ledger" }] } };
-const NOTHING = { warnings: [], ofOldAgents: [] };
 
 it.each([
   [CHART, "helmcharts.helm.cattle.io/unmanaged"],
   [RELEASE, "spec.suspend"],
 ])("warns of a removed $kind, and says how to keep the data", (installer, setting) => {
-  expect(installerWarnings(version([installer]), version([]))).toEqual({
-    warnings: [expect.stringMatching(`uninstalls the Helm release.* Sites keep it .*${setting}`)],
-    ofOldAgents: [expect.stringContaining("Helm deletes the volume claims")],
-  });
+  expect(installerWarnings(version([installer]), version([]))).toEqual([
+    expect.stringMatching(`uninstalls the Helm release.* Sites keep it .*${setting}`),
+  ]);
   const allowed = version([], { prune: { allow: [{ kind: installer.kind }] } });
-  expect(installerWarnings(version([installer]), allowed).warnings[0]).toContain("the data of the release is lost");
+  expect(installerWarnings(version([installer]), allowed)[0]).toContain("the data of the release is lost");
 });
 
 it("does not warn of an object that stays", () => {
-  expect(installerWarnings(version([CHART]), version([CHART]))).toEqual(NOTHING);
-  expect(installerWarnings(version([annotated({ "skerry.dev/prune": "never" })]), version([]))).toEqual(NOTHING);
+  expect(installerWarnings(version([CHART]), version([CHART]))).toEqual([]);
+  expect(installerWarnings(version([annotated({ "skerry.dev/prune": "never" })]), version([]))).toEqual([]);
   const beta = { ...RELEASE, apiVersion: "helm.toolkit.fluxcd.io/v2beta2" };
-  expect(installerWarnings(version([beta]), version([RELEASE]))).toEqual(NOTHING);
+  expect(installerWarnings(version([beta]), version([RELEASE]))).toEqual([]);
 });
 
-it("warns only of old agents when a HelmChart becomes unmanaged", () => {
+it("does not warn when a HelmChart becomes unmanaged", () => {
   const unmanaged = annotated({ "helmcharts.helm.cattle.io/unmanaged": "true" });
-  expect(installerWarnings(version([CHART]), version([unmanaged]))).toEqual({
-    warnings: [],
-    ofOldAgents: [expect.stringContaining("a rollback deletes")],
-  });
+  expect(installerWarnings(version([CHART]), version([unmanaged]))).toEqual([]);
 });
 
 it.each([
@@ -46,24 +41,21 @@ it.each([
   { ...RELEASE, spec: { upgrade: { disableWait: true } } },
   map("kube-system", "coredns-custom"),
 ])("says that sites cannot see the effect of a $kind, unless the bundle has a check", (object) => {
-  expect(installerWarnings(null, version([object])).warnings).toEqual([
-    expect.stringContaining("cannot see the health"),
-  ]);
-  expect(installerWarnings(null, version([object], CHECKED))).toEqual(NOTHING);
+  expect(installerWarnings(null, version([object]))).toEqual([expect.stringContaining("cannot see the health")]);
+  expect(installerWarnings(null, version([object], CHECKED))).toEqual([]);
 });
 
 it("sites see the effect of a ConfigMap that the bundle reads", () => {
   const reader = withPod(deployment("vip", "ready", {}, "kube-system"), {
     volumes: [{ name: "a", configMap: { name: "vip" } }],
   });
-  expect(installerWarnings(null, version([map("kube-system", "vip"), reader]))).toEqual(NOTHING);
+  expect(installerWarnings(null, version([map("kube-system", "vip"), reader]))).toEqual([]);
 });
 
-it("warns that k3s reinstalls a chart after a failed upgrade, until somebody chooses a policy", () => {
+it("warns of a chart that moves to another namespace, but not of a usual upgrade", () => {
   const warningsOf = (spec: JsonObject) =>
-    installerWarnings(version([CHART]), version([{ ...CHART, spec: { targetNamespace: "shop", ...spec } }], CHECKED))
-      .warnings;
-  expect(warningsOf({ version: "2" })).toEqual([expect.stringContaining("spec.failurePolicy")]);
+    installerWarnings(version([CHART]), version([{ ...CHART, spec: { targetNamespace: "shop", ...spec } }], CHECKED));
+  expect(warningsOf({ version: "2" })).toEqual([]);
   expect(warningsOf({ version: "2", failurePolicy: "reinstall" })).toEqual([]);
   expect(warningsOf({ targetNamespace: "bar", failurePolicy: "retry" })).toEqual([
     expect.stringContaining("in shop keeps running"),
@@ -71,23 +63,23 @@ it("warns that k3s reinstalls a chart after a failed upgrade, until somebody cho
 });
 
 it.each([
-  [undefined, null, ["of the HelmChart to `retry`"]],
-  [undefined, undefined, ["of the HelmChartConfig to `retry`"]],
+  [undefined, null, []],
+  [undefined, undefined, []],
   ["retry", null, []],
   ["abort", null, ["blocks the rollback and every later version"]],
-  ["retry", undefined, ["can override the chart's `retry`"]],
+  ["retry", undefined, []],
   ["abort", "retry", []],
 ])("judges the policy %s of a changed chart together with %s of its HelmChartConfig", (own, other, texts) => {
   const configs =
     other === null ? [] : [{ ...CHART, kind: "HelmChartConfig", spec: other ? { failurePolicy: other } : {} }];
   const changed = { ...CHART, spec: { targetNamespace: "shop", ...(own && { failurePolicy: own }) } };
-  const { warnings } = installerWarnings(version([CHART, ...configs]), version([changed, ...configs], CHECKED));
+  const warnings = installerWarnings(version([CHART, ...configs]), version([changed, ...configs], CHECKED));
   expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
 });
 
 it("warns that Flux uninstalls a release that gets another name", () => {
   const renamed = { ...RELEASE, spec: { targetNamespace: "shop", releaseName: "books" } };
-  const warningsOf = (manifest = {}) => installerWarnings(version([RELEASE]), version([renamed], manifest)).warnings;
+  const warningsOf = (manifest = {}) => installerWarnings(version([RELEASE]), version([renamed], manifest));
   expect(warningsOf()).toEqual([expect.stringMatching(/changes the release name .* A site refuses/)]);
   expect(warningsOf({ prune: { allow: [{ kind: "HelmRelease" }] } })).toEqual([expect.stringContaining("is lost")]);
 });

@@ -65,23 +65,23 @@ test("an object that simply changes its bundle gets a warning with the steps, an
   expect(inPipeline.out).toContain(`  - ${SPOOLER} (may be deleted before the bundle printer takes it over)`);
 });
 
-test("a move names different copies, old agents, and the sites that still need the giver's copy @long", async () => {
+test("a move names different copies, and the sites that still need the giver's copy @long", async () => {
   const fleet = await twoBundles();
   const hub = rollingHub();
   const { url } = await serveApi(hub, { token: "a-long-random-word" });
   const newest = (bundle: string) =>
     sha256Hex(Buffer.from(fleet.pushed(`bundles/${bundle}`, "bundle.json"))).slice(0, 32);
-  const show = (sites: Record<string, Partial<ReportItem> & { agent?: string }>) => {
-    const members = Object.entries(sites).map(([id, { agent = "0.7.0", ...printer }]) => {
+  const show = (sites: Record<string, Partial<ReportItem>>) => {
+    const members = Object.entries(sites).map(([id, printer]) => {
       const report = reportOf({ digest: newest("pos") }, undefined);
       const items = [...report.items, ...reportOf({ ...printer, bundle: "printer" }, undefined).items];
       const member = memberOf(id, { ring: "lab" });
-      return withReport({ ...member, site: { ...member.site, agent } }, { ...report, items }, 0);
+      return withReport(member, { ...report, items }, 0);
     });
     hub.show({ members, runs: [] });
   };
   const without = newest("printer");
-  show({ a: { digest: without }, b: { digest: without, agent: "0.6.0" } });
+  show({ a: { digest: without }, b: { digest: without } });
 
   await fleet.write("bundles/pos/manifests/spooler.yaml", map("spooler", MOVES));
   expect((await release(fleet, ["release", "pos", "--dry-run"])).warnings).toContain(
@@ -91,7 +91,6 @@ test("a move names different copies, old agents, and the sites that still need t
   const careless = await release(fleet, ["release", "pos", "--dry-run"], { hub: url });
   expect(careless.warnings).toContain(`these objects differ between pos and printer: ${SPOOLER}.`);
   expect(careless.warnings).toContain("in both pos and printer, but have it in only one");
-  expect(careless.warnings).toMatch(/agent before 0\.7\.0, so they do not know moves.*: b \(0\.6\.0\);/);
 
   await fleet.write("bundles/printer/manifests/spooler.yaml", map("spooler", MOVES));
   show({ a: { digest: without } });

@@ -5,9 +5,6 @@ import { parse as parseCsv } from "csv-parse/sync";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parse as parseYaml } from "yaml";
 import { recordFloor } from "../../../shared/documents/site-secrets.ts";
-import { rollingHub } from "../../hub/http/hub.ts";
-import { serveApi } from "../../hub/http/serve.ts";
-import { memberOf } from "../../hub/rollout/samples.ts";
 import { boxOf } from "../../support/fleet.ts";
 import { BUNDLE_YAML, ROOT_YAML } from "../fleet-fixture.ts";
 import { ADA, BOB } from "../release/release-fleet.ts";
@@ -110,19 +107,6 @@ test("mistakes are refused before anything is signed", async () => {
   await ada.ok([...SET, "--random", "--dry-run"]);
   expect([fleet.refs(), fleet.git("status", "--porcelain")]).toEqual([before, ""]);
   expect(readdirSync(fleet.base)).not.toContain("home-ada");
-});
-
-test("selected sites whose agent is too old are named before anything is signed", async () => {
-  const { fleet } = await secretFleet();
-  const hub = rollingHub();
-  const { url } = await serveApi(hub, { token: "a-long-random-word" });
-  const members = Object.entries({ "s-1": "0.3.0", "s-2": "0.4.0", "s-3": "0.3.0" }).map(([id, agent]) =>
-    memberOf(id, {}, { site: { ...memberOf(id).site, agent } }),
-  );
-  hub.show({ members, runs: [] });
-  const ada = operator(fleet, "ada", { SKERRY_HUB: url });
-  const { err } = await ada.run([...SET, "--random", "-l", "region=south", "--dry-run"]);
-  expect(err).toMatch(/an agent before 0\.4\.0, .*: s-1 \(0\.3\.0\); upgrade/);
 });
 
 test("values may fill a record, and a change that would overfill it is refused @long", async () => {

@@ -8,15 +8,12 @@ import { fleetAfter } from "./tables/events.ts";
 const recreate = [{ kind: "StatefulSet" }];
 
 it.each([
-  ["0.8.0", {}, { recreate }, false],
-  ["0.8.0", { recreate }, { recreate }, true],
-  ["0.8.0", { recreate }, {}, true],
-  ["0.9.0", {}, { recreate }, true],
-  ["0.9.0", {}, { recreate, pruneAllow: recreate }, false],
-  ["0.9.0", {}, { recreate, pruneAllow: [{ kind: "PersistentVolumeClaim" }] }, false],
-  ["0.9.0", {}, { recreate, pruneAllow: [{ name: "old" }] }, true],
-])("agent %s goes back to %j from %j, and the status promises that: %s", (agent, v1, v2, isPromised) => {
-  const fleet = fleetAfter(`a opens, a has agent ${agent}, north completes v1, north completes v2`);
+  [{}, { recreate }, true],
+  [{}, { recreate, pruneAllow: recreate }, false],
+  [{}, { recreate, pruneAllow: [{ kind: "PersistentVolumeClaim" }] }, false],
+  [{}, { recreate, pruneAllow: [{ name: "old" }] }, true],
+])("a site goes back to %j from %j, and the status promises that: %s", (v1, v2, isPromised) => {
+  const fleet = fleetAfter("a opens, north completes v1, north completes v2");
   const { hub } = fleet;
   const versions = Object.entries({ v1, v2 }).map(([name, rules]) => ({ ...hub.version(name), objects: [], ...rules }));
   const preview = rollbackPreview(hub.run("north"), hub.facts(), hub.fleet.values(), versions);
@@ -40,7 +37,7 @@ it.each([
     "a opens, b opens, c opens in the south, south completes v2, south completes v3, north completes v1, north completes v2, north names v3 soaking, a commits",
   );
   const { hub } = fleet;
-  const versions = [{ ...hub.version(name), objects: [], recreate }];
+  const versions = [{ ...hub.version(name), objects: [], recreate, pruneAllow: recreate }];
   const mayFail = () => rollbackPreview(hub.run("north"), hub.facts(), hub.fleet.values(), versions).mayFail;
   expect(mayFail()).toBe(sites);
   fleet.play("north names v2");
@@ -48,8 +45,8 @@ it.each([
 });
 
 it.each([
-  ["1.1.0", "1.0.0", ["the sites with an old agent"]],
-  ["1.2.0", "1.0.0", ["the sites with an old agent"]],
+  ["1.1.0", "1.0.0", []],
+  ["1.2.0", "1.0.0", []],
   ["1.2.0", "1.1.0", []],
   ["1.3.0", "1.1.0", ["the sites that run 1.3.0"]],
 ])("a file that steps back from %s to %s gets a warning about %j", (from, to, sites) => {

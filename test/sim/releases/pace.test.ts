@@ -7,7 +7,7 @@ import { ModelFleet } from "./model-fleet.ts";
 const GUIDE = readFileSync(new URL("../../../docs/operate/safe-release.md", import.meta.url), "utf8");
 const FILES = {
   recommended: (/```yaml\n(.*?)```/s.exec(GUIDE)?.[1] ?? "").replaceAll(/soak: \w+/g, "soak: 1m"),
-  generated: firstRolloutYaml("pos", "1.0.0", { sites: 200, hasOldHub: false }),
+  generated: firstRolloutYaml("pos", "1.0.0", { sites: 200 }),
 };
 
 test.each(Object.entries(FILES))(

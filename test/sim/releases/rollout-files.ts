@@ -16,5 +16,5 @@ export const FILES = {
     // The guide says to let 2 % of a larger fleet update at once.
     return sites > 500 ? { ...file, pace: { concurrent: Math.ceil(sites / 50) } } : file;
   },
-  generated: (sites: number): object => load(firstRolloutYaml("pos", "1.0.0", { sites, hasOldHub: false })) as object,
+  generated: (sites: number): object => load(firstRolloutYaml("pos", "1.0.0", { sites })) as object,
 };
