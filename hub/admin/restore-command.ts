@@ -1,6 +1,7 @@
 import { chownSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Command } from "commander";
+import { openFile } from "../../shared/database/sqlite.ts";
 import { AppError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import type { Journal } from "../../shared/ports.ts";
@@ -13,6 +14,7 @@ import { filesInBackup, openBackup, unpackDatabase } from "./backup-file.ts";
 import { commandEntry } from "./command-entry.ts";
 import { CONFIG, hubFiles } from "./hub-files.ts";
 import { freeName, lockDatabase, replaceFile } from "./replace-file.ts";
+import { NO_REVOCATIONS, type Revocations, readRevocations, revokeAgain } from "./revocations.ts";
 import type { ServerStore } from "./server-store.ts";
 
 interface RestoreOptions {
@@ -66,7 +68,8 @@ async function restore(file: string, { configFile, open, journal, server }: Rest
       mkdirSync(folder, { mode: 0o700 });
       const draft = join(folder, "hub.db");
       unpackDatabase(backup, draft, journal);
-      await markStore(open(draft));
+      const revocations = await target.readRevocations(folder);
+      const revoked = await markStore(open(draft), revocations);
       giveToOwnerOf(dataDir, draft);
       const files = restoreFiles(stored, configFile, dataDir, journal);
       const replaced = await target.replace(draft);
@@ -74,6 +77,7 @@ async function restore(file: string, { configFile, open, journal, server }: Rest
         ...(isNewConfig ? [`${configFile}: written`] : []),
         ...files,
         replaced,
+        ...revoked,
         "start the hub; it starts no rollout until you resume one: see `skerry rollout ls`",
       ];
     } finally {
@@ -87,6 +91,8 @@ async function restore(file: string, { configFile, open, journal, server }: Rest
 
 /** The place where the restored database goes, after a check that no hub is the leader there. */
 interface Target {
+  /** Reads the database that will be replaced. `scratch` is a folder for temporary files. */
+  readRevocations(scratch: string): Promise<Revocations>;
   /** Returns a line that reports what was done. */
   replace(draft: string): Promise<string>;
   close(): void;
@@ -97,6 +103,7 @@ function lockFile({ dataDir }: HubConfig, journal: Journal): Target {
   const isNew = !existsSync(database);
   const locked = lockDatabase(database);
   return {
+    readRevocations: async () => (locked === null ? NO_REVOCATIONS : readRevocations(locked)),
     replace: async (draft) => {
       const kept = replaceFile(database, draft, journal);
       // There was no database before, so `kept` is only the empty file that held the lock.
@@ -110,6 +117,16 @@ function lockFile({ dataDir }: HubConfig, journal: Journal): Target {
 async function checkServer(config: HubConfig, server: ServerStore): Promise<Target> {
   await server.requireNoLeader(config);
   return {
+    readRevocations: async (scratch) => {
+      const copy = join(scratch, "replaced.db");
+      await server.copy(config, copy);
+      const sql = openFile(copy);
+      try {
+        return readRevocations(sql);
+      } finally {
+        sql.close();
+      }
+    },
     replace: async (file) => {
       const kept = freeName(databaseFile(config));
       const wasUsed = await server.replace(config, { file, kept });
@@ -159,15 +176,23 @@ function giveToOwnerOf(folder: string, file: string): void {
   if (process.getuid?.() === 0) chownSync(file, uid, gid);
 }
 
-async function markStore(store: Store): Promise<void> {
+/** Returns the lines that say what stays revoked. */
+async function markStore(store: Store, revocations: Revocations): Promise<string[]> {
   try {
     const writer = await store.acquireLease(processIdentity.self, LEASE_MS);
     if (writer === null) throw new AppError("internal", "the lease of a copy is taken");
-    const { meta, sites } = await store.load();
+    const { meta, sites, sessions, joinBatches } = await store.load();
     const after = { term: meta.term + 1 };
     const entry = commandEntry(Date.now(), { action: "restore", target: "hub", before: { term: meta.term }, after });
-    await writer.commit("restore", { meta: markRestored(meta, lastHeardAt(sites)), audit: [entry] });
+    await writer.commit("restore", {
+      meta: markRestored(meta, lastHeardAt(sites)),
+      // People may have signed out since the backup.
+      endedSessions: sessions.map(({ id }) => id),
+      audit: [entry],
+    });
+    const revoked = await revokeAgain({ store, writer }, joinBatches, revocations, Date.now());
     await writer.release();
+    return revoked;
   } finally {
     await store.close();
   }

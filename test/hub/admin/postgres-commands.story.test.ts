@@ -104,6 +104,16 @@ describe("commands of skerry-hub with PostgreSQL", NEEDS_POSTGRES, () => {
     expect(await content()).toEqual(before);
   });
 
+  test("a token that was revoked after the backup stays revoked", async () => {
+    writeFileSync(at("hub.yaml"), `${CONFIG}store: { postgres: "${url}", passwordFile: password }\n`);
+    await fill();
+    for (const name of ["ada", "leaver"]) await run("token", "create", "--name", name, "--role", "admin");
+    await run("backup", at("copy.db"));
+    await run("token", "revoke", "leaver");
+    expect(await run("restore", at("copy.db"))).toContain("the token of leaver stays revoked");
+    expect((await content()).people.map(({ name }) => name)).toEqual(["ada"]);
+  });
+
   test("a backup of a running hub is one file, which restores into PostgreSQL and into SQLite", async () => {
     writeFileSync(at("hub.yaml"), `${CONFIG}store: { postgres: "${url}", passwordFile: password }\n`);
     expect(await run("backup", at("copy.db"))).toContain("there is no fleet in this database");
@@ -133,11 +143,11 @@ describe("commands of skerry-hub with PostgreSQL", NEEDS_POSTGRES, () => {
       restored:
         "this hub was restored from a copy, so a pause or a revert since 1970-01-01T00:00:01Z may have been lost",
     };
-    expect(await content()).toEqual({ ...before, meta: restored });
+    expect(await content()).toEqual({ ...before, meta: restored, sessions: [] });
     writeFileSync(at("hub.yaml"), CONFIG);
     expect(existsSync(at("data/hub.db"))).toBe(false);
     expect(await run("restore", at("copy.db"))).toContain("start the hub");
-    expect(await content()).toEqual({ ...before, meta: restored });
+    expect(await content()).toEqual({ ...before, meta: restored, sessions: [] });
     expect(await run("restore", kept)).toContain("start the hub");
     expect((await content()).meta.term).toBe(10);
     expect(readFileSync(at("data/hub.db")).includes("secret of the hub")).toBe(false);

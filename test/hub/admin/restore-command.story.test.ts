@@ -16,12 +16,13 @@ import { Command } from "commander";
 import { beforeEach, expect, test, vi } from "vitest";
 import { backupCommand } from "../../../hub/admin/backup-command.ts";
 import { restoreCommand } from "../../../hub/admin/restore-command.ts";
+import { tokenCommand } from "../../../hub/admin/token-command.ts";
 import { recordBackup, serverStore } from "../../../hub/process/open-store.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
 import type { Store } from "../../../hub/store/store.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { type Journal, noJournal } from "../../../shared/ports.ts";
-import { everything, site } from "../../contract/store/samples.ts";
+import { everything, joinBatch, site } from "../../contract/store/samples.ts";
 import { observe } from "../../contract/store/suite.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { writerOf } from "../../support/writer.ts";
@@ -100,7 +101,51 @@ test("a backup of a running hub brings it back on an empty machine", async () =>
   expect(readFileSync(at("data/hub.db")).includes("the assign key")).toBe(false);
   const after = await stateIn(at("data/hub.db"));
   const audit = [expect.objectContaining({ action: "restore", by: "command" }), ...before.audit];
-  expect(after).toEqual({ ...before, meta: { term: 4, restored: RESTORED }, audit });
+  expect(after).toEqual({ ...before, meta: { term: 4, restored: RESTORED }, audit, sessions: [] });
+});
+
+async function changeToken(verb: "create" | "revoke", name: string): Promise<void> {
+  const program = new Command().exitOverride();
+  tokenCommand(program, () => sqliteStore({ file: at("data/hub.db"), journal: noJournal }));
+  const args = verb === "create" ? ["--name", name, "--role", "admin"] : [name];
+  const outputs = [process.stdout, process.stderr].map((stream) => vi.spyOn(stream, "write").mockReturnValue(true));
+  await program.parseAsync(["token", verb, ...args, "--config", at("hub.yaml")], { from: "user" });
+  for (const output of outputs) output.mockRestore();
+}
+
+async function peopleWithTokens(): Promise<string[]> {
+  const opened = sqliteStore({ file: at("data/hub.db"), journal: noJournal });
+  const people = await opened.listPeople();
+  await opened.close();
+  return people.map(({ name }) => name);
+}
+
+test("tokens and join files that were revoked after the backup stay revoked, also after a second restore", async () => {
+  for (const name of ["ada", "leaver", "rotated", "returned"]) await changeToken("create", name);
+  await changeToken("revoke", "returned");
+  await changeToken("create", "returned");
+  expect(await run("backup", "copy.db")).toContain(WRITTEN);
+  await changeToken("revoke", "leaver");
+  await changeToken("revoke", "rotated");
+  await changeToken("create", "rotated");
+  const revoked = joinBatch("stores", { revoked: { at: 2_000, by: "ada" } });
+  await (await writerOf(store)).commit("revoke", { joinBatches: [revoked] });
+  await store.close();
+  for (const time of ["first", "second"]) {
+    expect(await run("restore", "copy.db"), time).toContain("the token of leaver stays revoked");
+    expect(await peopleWithTokens()).toEqual(["ada", "returned"]);
+    expect((await stateIn(at("data/hub.db"))).joinBatches).toEqual([revoked]);
+  }
+});
+
+test("the empty database of a new hub revokes no token of the backup", async () => {
+  await changeToken("create", "ada");
+  expect(await run("backup", "copy.db")).toContain(WRITTEN);
+  await store.close();
+  rmSync(at("data/hub.db"));
+  expect(await peopleWithTokens()).toEqual([]);
+  expect(await run("restore", "copy.db")).toContain(DONE);
+  expect(await peopleWithTokens()).toEqual(["ada"]);
 });
 
 test("restore replaces what a new hub made, and keeps it; a changed file of a person stays", async () => {

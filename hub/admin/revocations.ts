@@ -1,0 +1,94 @@
+/**
+ * A backup has the tokens and join files that were valid when it was made. The database that it
+ * replaces knows which of them people have revoked since, so a restore revokes them again.
+ */
+import type Sqlite from "better-sqlite3";
+import type { AuditEntry } from "../../shared/audit/entry.ts";
+import { isCorrupt, storageError } from "../../shared/database/sqlite.ts";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import type { JoinBatch } from "../joins/join-batch.ts";
+import { notice } from "../store/notice.ts";
+import type { Person, Store, Writer } from "../store/store.ts";
+import { commandEntry } from "./command-entry.ts";
+
+/** What the replaced database knows about access to the hub. */
+export interface Revocations {
+  /** These audit entries say who lost a token, and when. */
+  tokens: readonly Pick<AuditEntry, "target" | "at">[];
+  /** The hashes of the tokens that are not revoked. */
+  validTokens: ReadonlySet<string>;
+  joinBatches: readonly JoinBatch[];
+}
+
+export const NO_REVOCATIONS: Revocations = { tokens: [], validTokens: new Set(), joinBatches: [] };
+
+/**
+ * Reads the tables directly, because the database may have the schema of any release. What damage
+ * hides is left out, because a restore is the cure for damage.
+ */
+export function readRevocations(sql: Sqlite.Database): Revocations {
+  const read = (table: string, column: string, condition = "true"): string[] => {
+    const values: string[] = [];
+    try {
+      if (sql.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?").get(table) === undefined) return [];
+      const query = sql.prepare<[], string>(`SELECT ${column} FROM ${table} WHERE ${condition}`);
+      for (const value of query.pluck().iterate()) values.push(value);
+    } catch (error) {
+      const cause = storageError(error, sql.name);
+      if (!isCorrupt(cause)) throw cause;
+    }
+    return values;
+  };
+  const revokesToken = "json_valid(body) AND body ->> 'action' = 'revoke-token'";
+  return {
+    tokens: read("audit", "body", revokesToken).map((body) => JSON.parse(body) as AuditEntry),
+    validTokens: new Set(read("people", "hash")),
+    joinBatches: read("join_batches", "body", "json_valid(body)").map((body) => JSON.parse(body) as JoinBatch),
+  };
+}
+
+/**
+ * The absence of a token proves nothing, because the replaced database may be that of a new hub.
+ * So the audit log must also have a revocation that came after the token was created.
+ */
+function isRevoked({ name, hash, createdAt }: Person, { tokens, validTokens }: Revocations): boolean {
+  if (validTokens.has(hash)) return false;
+  return tokens.some(({ target, at }) => target === `token ${name}` && at >= formatTimestamp(createdAt));
+}
+
+/** Returns the batch with the revocation that it lacks, or null if it lacks none. */
+function withRevocation(batch: JoinBatch, { joinBatches }: Revocations): JoinBatch | null {
+  const later = joinBatches.find(({ name, createdAt }) => name === batch.name && createdAt === batch.createdAt);
+  if (later === undefined || later.revoked === null || batch.revoked !== null) return null;
+  return { ...batch, revoked: later.revoked };
+}
+
+/** Changes the restored store, and returns a line for each token and batch that it has revoked. */
+export async function revokeAgain(
+  { store, writer }: { store: Store; writer: Writer },
+  joinBatches: readonly JoinBatch[],
+  revocations: Revocations,
+  now: number,
+): Promise<string[]> {
+  const lines: string[] = [];
+  const entry = (action: string, target: string): AuditEntry =>
+    commandEntry(now, { action, target, before: null, after: null });
+  for (const person of await store.listPeople()) {
+    if (!isRevoked(person, revocations)) continue;
+    const line = `the token of ${person.name} stays revoked`;
+    await store.revokeToken(person.name, notice(now, "run", line), [entry("revoke-token", `token ${person.name}`)]);
+    lines.push(line);
+  }
+  for (const batch of joinBatches) {
+    const revoked = withRevocation(batch, revocations);
+    if (revoked === null) continue;
+    const line = `the join batch ${batch.name} stays revoked`;
+    await writer.commit("restore", {
+      joinBatches: [revoked],
+      notices: [notice(now, "run", line)],
+      audit: [entry("revoke-join", `join ${batch.name}`)],
+    });
+    lines.push(line);
+  }
+  return lines;
+}
