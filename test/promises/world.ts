@@ -11,7 +11,6 @@ import { formatTimestamp, type LabelSelector } from "../../shared/documents/sche
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { secretsOf } from "../../shared/documents/site-secrets.ts";
 import type { VerifiedSiteRecord } from "../../shared/verify/site-record.ts";
-import { VERSION } from "../../shared/version.ts";
 import type { InvariantChecker } from "../sim/checks/invariant-checker.ts";
 import { EventQueue, promisesSettled } from "../sim/event-queue.ts";
 import { HubHost } from "../sim/hub/hub-host.ts";
@@ -30,8 +29,6 @@ import { show, watch } from "./terminal.ts";
 
 const ROOT = { root: trustedRoot(), document: signedRoot() };
 const KEYS = new Map<string, PrivateKey>();
-/** These send only what the first releases did. */
-const WITH_OLD_AGENT = new Set(["offline", "last", "s3"]);
 /** More events than any wait has: something repeats without end. */
 const ENDLESS = 20_000;
 
@@ -138,7 +135,6 @@ export class World {
     const clusters = { pos: this.newCluster(id), base: this.newCluster(id) };
     const agent = new SimSite(context, {
       id,
-      agent: WITH_OLD_AGENT.has(id) ? "0.2.0" : VERSION,
       key,
       root: ROOT.root,
       record: record as VerifiedSiteRecord,

@@ -3,7 +3,6 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import type { VerifiedSiteRecord } from "../../shared/verify/site-record.ts";
-import { VERSION } from "../../shared/version.ts";
 import { inMemoryAgentStore } from "../support/agent-store.ts";
 import { line, NOW, signedRoot, siteDocument, trustedRoot } from "../support/fleet.ts";
 import { CalmStory } from "./calm-story.ts";
@@ -191,7 +190,6 @@ function makeSite(
   };
   return new SimSite(context, {
     id,
-    agent: index % 3 === 2 ? "0.2.0" : VERSION,
     key,
     root: HELD_ROOT.root,
     record: record as VerifiedSiteRecord,

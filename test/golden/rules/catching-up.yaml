@@ -457,11 +457,11 @@
       when: north names v3 soaking, c is released
       expect: { c is behind: no-rollback }
 
-- given: a opens, c opens, c has agent 0.10.0, north completes v1
+- given: a opens, c opens, north completes v1
   rules:
-    - rule: A site that cannot roll back is told of the revert, if its agent knows that field
+    - rule: A site that cannot roll back is told of the revert
       when: revert north
-      expect: { c is assigned: v1 reverted, a is assigned: v1 }
+      expect: { c is assigned: v1 reverted, a is assigned: v1 reverted }
     - rule: The version is no longer reverted when a person starts it again
       when: revert north, start north
       expect: { c is assigned: v1 }

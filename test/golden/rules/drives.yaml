@@ -224,14 +224,11 @@
       expect: { c gets by drive: v3 }
 
 # The site has missed record 2, which has passed the waves.
-- given: a opens, b opens, c opens, c has agent 0.9.0, north completes v1, c is visited, 5m pass, c has a new secret, north completes v2, 5m pass
+- given: a opens, b opens, c opens, north completes v1, c is visited, 5m pass, c has a new secret, north completes v2, 5m pass
   rules:
     - rule: A drive has the record that has passed the waves, and not a newer one
       when: c has a new secret
       expect: { c gets by drive: v2#2, c has the drive note: /^not its newest values/ }
-    - rule: An agent that cannot read an earlier record from a drive keeps its own
-      when: c has agent 0.8.0, c has a new secret
-      expect: { c gets by drive: v2 }
     - rule: A drive has no record that `--no-return` forbids
       when: c has a new secret with --no-return
       expect: { c gets by drive: v2#3 }
@@ -294,7 +291,7 @@
       expect: { c gets by drive: v2 back }
 
 # The hub decides the version first, and then the site record.
-- given: a opens, c opens, c has agent 0.9.0, north completes v1, c is visited
+- given: a opens, c opens, north completes v1, c is visited
   rules:
     - rule: A rotation does not keep the fix from a site that cannot roll back
       when: revert north, north completes v2, c has a new secret, start north --records-only

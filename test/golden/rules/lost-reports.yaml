@@ -78,7 +78,7 @@
       when: c adopts its drive, north completes v3, c returns, c commits, c is pinned, c is visited
       expect: { c gets by drive: v2 back }
 
-- given: a opens, c opens, c has agent 0.9.0, north completes v1, c is visited
+- given: a opens, c opens, north completes v1, c is visited
   rules:
     - rule: If each reported version was reverted, a site rolls back to one that a drive has brought
       when: revert north, north completes v2, c is sent a drive, north names v3, c adopts its drive, revert north
@@ -123,16 +123,16 @@
       when: c has a new secret, north completes v2, c has a new secret, north completes v3, revert north, north completes v4, revert north, north completes v5, revert north, c has a new secret
       expect: { c gets by drive: v2#2 }
 
-- given: a opens, north completes v1, c has agent 0.9.0, c is visited
+- given: a opens, north completes v1, c is visited
   rules:
     - rule: A machine without any reported version leaves a reverted password
       when: c has a new secret, start north --records-only, c is sent a drive, revert north
       expect: { c gets by drive: v1 back, c goes back by drive from: v1#2 }
     - rule: If its first report has the reverted password, it returns to that of the earlier drive
-      when: c has agent 0.8.0, north completes v2, north names v2, c is sent a drive, c has a new secret, start north --records-only, c adopts its drive, revert north
+      when: north completes v2, north names v2, c is sent a drive, c has a new secret, start north --records-only, c adopts its drive, revert north
       expect: { c gets by drive: v2 back }
 
-- given: a opens, north completes v1, c has agent 0.9.0, c is visited
+- given: a opens, north completes v1, c is visited
   rules:
     - rule: A drive has no rollback for a machine that was sent nothing but the reverted version
       when: north completes v2, c is sent a drive, revert north
@@ -141,8 +141,8 @@
       when: c adopts its drive, c runs base, v2 requires base, a runs base, north completes v2, north completes v3, c adopts its drive, revert north
       expect: { c gets by drive: v2 back }
     - rule: A rotation that a later run has completed counts as good, although its own run was reverted
-      when: c has agent 0.8.0, c adopts its drive, c has a new secret, north completes v2, c is sent a drive, revert north, north completes v3, c has a new secret, north completes v4, revert north, north names v5 soaking
-      expect: { c gets by drive: v3#2 back }
+      when: c adopts its drive, c has a new secret, north completes v2, c is sent a drive, revert north, north completes v3, c has a new secret, north completes v4, revert north, north names v5 soaking
+      expect: { c gets by drive: v3#2 }
     - rule: Reverts in a row change no record once a later run has completed
       when: c adopts its drive, north completes v3, north completes v2, revert north, c has a new secret, north completes v4, c has a new secret
       expect: { c gets by drive: v4#2 }

@@ -103,12 +103,6 @@
     - rule: Retry asks a site that was not ready once more
       when: a is not ready, retry north
       expect: { a prepares: v2 retry, a is: preparing }
-    - rule: An agent before 0.5.0 first gets a set without the request
-      when: a has agent 0.4.0, a is not ready, retry north
-      expect: { a prepares: nothing }
-    - rule: That agent keeps the new request once it has answered
-      when: a has agent 0.4.0, a is not ready, retry north, a accepts, a is ready
-      expect: { a prepares: v2 retry, a is: ready }
     - rule: A site that is not ready again stays so when its set changes
       when: a is not ready, retry north, a is not ready, the hub is restored
       expect: { a is: ineligible }

@@ -296,7 +296,7 @@
       expect: { a is assigned: v1 back ended }
     - rule: A site that finishes the reverted version during a hold may not start it again
       when: north names v3, a begins, revert north, a is held
-      expect: { a is assigned: v3 ended }
+      expect: { a is assigned: v3 ended reverted }
     - rule: RevertAll still leaves a site alone that had the version before an unfinished run
       when: a installs v3 by USB, north names v3, north names v3+5 nightly, north names v3 revertAll, b fails
       expect: { a gets: nothing }
@@ -446,7 +446,7 @@
       expect: { b gets: v1, b is behind: updating }
     - rule: A hold ends the assignment of a reverted update that the site has begun
       when: north names v3, a begins, revert north, a is held
-      expect: { a is assigned: v3 ended }
+      expect: { a is assigned: v3 ended reverted }
     - rule: A site that has moved away still rolls back after a later run was aborted
       when: revert north, b moves south, north names v4 nightly, north names v1, abort north
       expect: { b gets: v1 }

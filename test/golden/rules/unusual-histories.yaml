@@ -67,7 +67,7 @@
       when: north completes v3, c returns, c fails
       expect: { c gets: nothing, c is behind: step-failed }
 
-- given: a opens, c opens, c has agent 0.9.0, north completes v1, c is visited
+- given: a opens, c opens, north completes v1, c is visited
   rules:
     - rule: A drive rolls back an unfinished update with an irreversible phase
       when: v2 has noReturn, north names v2 revertAll, c begins its drive, a fails

@@ -14,6 +14,7 @@ import type { Labels, VariableValues } from "../../../shared/documents/schema-ty
 import { validate } from "../../../shared/documents/validate.ts";
 import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
+import { VERSION } from "../../../shared/version.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 
 /** Version 2 is 1.2.0, with pair 1.2 and floor 1.1. */
@@ -70,7 +71,7 @@ export function memberOf(id: string, labels: Labels = {}, more: Partial<FleetMem
   const site = {
     id,
     boot: "00000000000000aa",
-    agent: "0.1.0",
+    agent: VERSION,
     heardAt: 0,
     presence: "unknown",
     report: null,

@@ -51,13 +51,6 @@ it.each([
   expect(preparationsOf(hub.sets.get("a")?.set as AssignmentSet)).toEqual(expected);
 });
 
-it("the dry run of another bundle does not delay a retry at an agent before 0.5.0", () => {
-  const fleet = fleetAfter("a opens, a has agent 0.4.0, north names v1 prepared, a is not ready, retry north");
-  fleet.site("a").accept({ prepared: [{ bundle: "web", digest: "0".repeat(32), values: "", record: 1 }] });
-  fleet.hub.settle();
-  expect(fleet.site("a").item("prepare")).toMatchObject({ retry: true });
-});
-
 it.each([
   ["north names v2", { mode: "prepare", version: "1.2.0" }, ["back", "retry"]],
   ["north names v2, a is approved, a commits, revert north", { version: "1.1.0", back: true }, ["retry"]],

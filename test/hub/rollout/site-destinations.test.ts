@@ -18,7 +18,7 @@ import { digestOf, reportOf, targetOf, withReport } from "./samples.ts";
 import { ON_V1, reporting, situation } from "./site-situation.ts";
 import { lookUp, nameOf, OTHER_BUNDLES } from "./tables/vocabulary.ts";
 
-const VISITED = `${ON_V1}, a has agent 0.9.0, a is visited`;
+const VISITED = `${ON_V1}, a is visited`;
 const NEW_MACHINE = "b opens, north completes v1, a is visited";
 
 describe("a site that is served by drive", () => {

@@ -6,9 +6,7 @@ import { type Drive, Ship } from "./ship.ts";
 
 /** The site `a` is the canary, `b` is online, and `c` is its twin on a ship. */
 class Voyage {
-  readonly fleet = fleetAfter(
-    "a opens, b opens, c opens, c has agent 0.9.0, c leaves, north completes v1 half-present",
-  );
+  readonly fleet = fleetAfter("a opens, b opens, c opens, c leaves, north completes v1 half-present");
   readonly ship = new Ship(this.fleet.site("c"));
   readonly drives: Drive[] = [];
   readonly reports: (() => void)[] = [];

@@ -23,6 +23,7 @@ interface Ends {
  */
 export class SimLink implements Link {
   readonly bytes = { up: 0, down: 0 };
+  readonly network = { transport: "websocket", keepalive: { seconds: 45, reason: "default" } } as const;
   private readonly context: SimContext;
   private readonly ends: Ends;
   private session: (Session & { broker: SimBroker; pending: Set<(error: AppError) => void> }) | null = null;

@@ -15,6 +15,7 @@ import { describeSuspensions, type ReportedSuspension, suspensionsOf } from "../
 import { noJournal } from "../../../shared/ports.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import type { VerifiedSiteRecord } from "../../../shared/verify/site-record.ts";
+import { VERSION } from "../../../shared/version.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import type { SimBroker } from "../hub/sim-broker.ts";
 import { FLEET, type SimContext } from "../sim-context.ts";
@@ -30,8 +31,6 @@ import { SimPreparer } from "./sim-preparer.ts";
 
 export interface SiteOptions {
   id: string;
-  /** The version in its hello. It decides what hub and site may send each other. */
-  agent: string;
   key: PrivateKey;
   root: TrustedRoot;
   record: VerifiedSiteRecord;
@@ -247,7 +246,7 @@ export class SimSite {
         },
         sender: { fleet: FLEET, site: this.id, key: options.key, format: "plain" },
         boot,
-        agent: options.agent,
+        agent: VERSION,
         trust: () => this.trust(),
         onChange: () => this.wake(),
         requestPull: () => {},

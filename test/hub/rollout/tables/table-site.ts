@@ -42,7 +42,6 @@ export class TableSite {
   constructor(id: string, hub: TableHub) {
     [this.id, this.hub] = [id, hub];
     hub.addSite(memberOf(id, { id, region: "north" }));
-    this.store({ agent: "0.6.0" });
   }
 
   get state(): SiteState {
