@@ -12,7 +12,7 @@ import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { type HistoryPosition, positionInHistory, requireDelegation } from "../build/history-position.ts";
 import { MissingDigest } from "../build/images/lock-file.ts";
 import type { Checkout } from "../checkout/checkout.ts";
-import { type Draft, openDraft, withFile } from "../checkout/draft.ts";
+import { type Draft, openDraft, withFile, withoutUnreadFiles } from "../checkout/draft.ts";
 import { editYaml, withVersion } from "../checkout/edit-yaml.ts";
 import {
   AGENT_BUNDLE,
@@ -295,8 +295,11 @@ async function updateSources(
   };
 }
 
-/** Opens the folder as it is in the work tree, and adds a bundle.yaml if it has none. */
-export async function openBundle(_context: CliContext, repository: Repository, name: string): Promise<Draft> {
+/**
+ * Opens the folder as it is in the work tree, and adds a bundle.yaml if it has none. New files that
+ * the build does not read are left out.
+ */
+export async function openBundle(context: CliContext, repository: Repository, name: string): Promise<Draft> {
   const path = `bundles/${name}`;
   const folders = await listFolder(join(repository.folder, "bundles"));
   if (!folders.includes(name)) {
@@ -304,7 +307,13 @@ export async function openBundle(_context: CliContext, repository: Repository, n
       fix: `put the manifests into it, or name one of: ${folders.join(", ") || "(none)"}`,
     });
   }
-  return await withBundleYaml(await openDraft(repository, path));
+  const whole = await withBundleYaml(await openDraft(repository, path));
+  const draft = await withoutUnreadFiles(whole, repository.commit);
+  context.printNotes(
+    "left out",
+    draft.leftOut.map((file) => `${file} is not committed, because the build does not read it`),
+  );
+  return draft;
 }
 
 /** These settings still mean something in a version without objects. */
