@@ -15,7 +15,7 @@ import {
 import { podTemplatesOf } from "../../shared/render/pod-template.ts";
 import { isCronJob, isJob, workloadOf } from "../observe/observe-pod.ts";
 import type { PossibleLoss } from "../store/store.ts";
-import { exceededQuota, hasNode, isReady, podsBehind, targetOf } from "./judge-loss.ts";
+import { isReady, judgePlacement, judgeQuotas, podsBehind, targetOf } from "./judge-loss.ts";
 import type { LiveCluster } from "./live-cluster.ts";
 import { isOwn, objectsAfter, objectsBefore, ownObjects, type Update } from "./update.ts";
 
@@ -37,9 +37,9 @@ export async function findWorking(update: Update, cluster: LiveCluster): Promise
     const daemonSets = mayHave(({ kind }) => kind === "DaemonSet") ? await cluster.list("DaemonSet", namespace) : [];
     const cronJobs = (update.earlier?.objects ?? []).filter(({ ref }) => ref.namespace === namespace && isCronJob(ref));
     for (const workload of [...(daemonSets ?? []), ...cronJobs.map(({ object }) => object)])
-      if (isOwn(workload, update) && (await hasNode(workload, cluster)))
+      if (isOwn(workload, update) && (await judgePlacement(workload, cluster)).is === "intact")
         found.push({ kind: "nodes", object: formatRef(refOf(workload)), what: "" });
-    if (objects.some(({ kind }) => kind === "ResourceQuota") && (await exceededQuota(namespace, cluster)) === null)
+    if (objects.some(({ kind }) => kind === "ResourceQuota") && (await judgeQuotas(namespace, cluster)).is === "intact")
       found.push({ kind: "refused", object: `v1 Namespace ${namespace}`, what: "" });
   }
   return found;

@@ -20,10 +20,16 @@ import { workloadOf } from "../observe/observe-pod.ts";
 import type { PossibleLoss } from "../store/store.ts";
 import type { LiveCluster } from "./live-cluster.ts";
 
-/**
- * A text is the `what` of the loss. Null means no loss, and undefined that the site cannot tell.
- */
-type Verdict = string | null | undefined;
+/** The verdict is `unknown` if the site cannot read what it would need in order to tell. */
+type Verdict = { is: "lost"; what: string } | { is: "intact" } | { is: "unknown" };
+
+const INTACT: Verdict = { is: "intact" };
+const UNKNOWN: Verdict = { is: "unknown" };
+
+/** `what` names the lost part of the object. It is empty if the loss concerns the whole object. */
+function lost(what = ""): Verdict {
+  return { is: "lost", what };
+}
 
 interface Site {
   cluster: LiveCluster;
@@ -44,70 +50,77 @@ export function judgeLoss(loss: PossibleLoss, site: Site): Promise<Verdict> {
 const JUDGES: Readonly<Record<PossibleLoss["kind"], Judge>> = {
   async nodes({ object }, { cluster, manifests, namespace }) {
     const workloads = object.includes(" DaemonSet ") ? await cluster.list("DaemonSet", namespace) : manifests;
-    const workload = workloads && named(workloads, object);
-    const isPlaced = workload && (await hasNode(workload, cluster));
-    return isPlaced === false ? "" : isPlaced && null;
+    if (workloads === undefined) return UNKNOWN;
+    const workload = named(workloads, object);
+    return workload === null ? INTACT : await judgePlacement(workload, cluster);
   },
 
   async pods({ object }, site) {
     const services = await site.cluster.list("Service", site.namespace);
-    const service = services && named(services, object);
-    if (!service) return service;
-    const isEmpty = selectorOf(service) ? await lacksPods(service, site) : lacksEndpoints(service, site.manifests);
-    return isEmpty ? "" : isEmpty === false ? null : undefined;
+    if (services === undefined) return UNKNOWN;
+    const service = named(services, object);
+    if (service === null) return INTACT;
+    if (selectorOf(service) !== undefined) return await judgeSelectedPods(service, site);
+    return lacksEndpoints(service, site.manifests) ? lost() : INTACT;
   },
 
   async port({ object, what, route = "TCP", target: old }, { cluster, namespace }) {
-    const [services, pods] = [await cluster.list("Service", namespace), await cluster.list("Pod", namespace)];
-    const service = services && named(services, object);
-    if (!service || !pods) return pods && service && null;
+    const services = await cluster.list("Service", namespace);
+    const pods = await cluster.list("Pod", namespace);
+    if (services === undefined || pods === undefined) return UNKNOWN;
+    const service = named(services, object);
+    if (service === null) return INTACT;
     const port = portsOf(service).find((each) => String(each["port"]) === what && protocolOf(each) === route);
     const behind = podsBehind(service, pods.filter(isReady)) ?? [];
-    if (port === undefined || behind.length === 0) return null;
+    if (port === undefined || behind.length === 0) return INTACT;
     const target = targetOf(port, behind);
-    if (target === null) return what;
+    if (target === null) return lost(what);
     const { pod, number, isDeclared } = target;
     const isDropped = !isDeclared && old?.isDeclared !== false;
-    if (number === old?.number && !isDropped) return null;
+    if (number === old?.number && !isDropped) return INTACT;
     const isOpen = route === "TCP" ? await cluster.accepts(pod, number) : undefined;
-    if (isOpen) return null;
+    if (isOpen) return INTACT;
     // A Pod also refuses while it starts, or behind a NetworkPolicy, but then on its old port too.
-    if (isOpen === false && old !== undefined && (await cluster.accepts(pod, old.number))) return what;
-    return isDropped && declaredPorts(objectAt(pod, "spec")).length > 0 ? what : null;
+    if (isOpen === false && old !== undefined && (await cluster.accepts(pod, old.number))) return lost(what);
+    return isDropped && declaredPorts(objectAt(pod, "spec")).length > 0 ? lost(what) : INTACT;
   },
 
   async backend({ object, what, route, before = [] }, site) {
     const { cluster, namespace } = site;
-    const [ingresses, services] = [await cluster.list("Ingress", namespace), await cluster.list("Service", namespace)];
-    if (!ingresses || !services) return undefined;
+    const ingresses = await cluster.list("Ingress", namespace);
+    const services = await cluster.list("Service", namespace);
+    if (ingresses === undefined || services === undefined) return UNKNOWN;
     const ingress = named(ingresses, object);
     const routes = ingress === null ? [] : [...backendsOf(ingress)];
     const [, backend] = routes.find(([key, value]) => (route === undefined ? value === what : key === route)) ?? [];
-    if (backend === undefined) return null;
+    if (backend === undefined) return INTACT;
     const service = services.find((each) => offersOf(each).includes(backend));
+    if (service === undefined) return lost(backend);
     // If the old Service has lost its Pods, that is a loss of its own.
-    return service === undefined || (!before.includes(backend) && (await lacksPods(service, site))) ? backend : null;
+    if (before.includes(backend)) return INTACT;
+    return (await judgeSelectedPods(service, site)).is === "lost" ? lost(backend) : INTACT;
   },
 
   async claim({ object, what, before = [] }, { cluster, namespace }) {
     const pods = await cluster.list("Pod", namespace);
-    if (pods === undefined) return undefined;
+    if (pods === undefined) return UNKNOWN;
     const users = pods.filter((pod) => mountedClaims(pod).includes(what)).map(workloadOf);
     const isUsed = users.some((user) => user === object || !before.includes(user));
-    return !isUsed && pods.some((pod) => workloadOf(pod) === object) ? what : null;
+    return !isUsed && pods.some(isPodOf(object)) ? lost(what) : INTACT;
   },
 
   async needed({ object, what }, { cluster, manifests, namespace }) {
     const workload = named(manifests, object);
     const readers = workload ? [workload] : (await cluster.list("Pod", namespace))?.filter(isPodOf(object));
-    if (!readers?.some((reader) => needsOf(reader).includes(what))) return readers && null;
+    if (readers === undefined) return UNKNOWN;
+    if (!readers.some((reader) => needsOf(reader).includes(what))) return INTACT;
     const [, kind = "", name = ""] = /(\w+) [^ /]*\/(\S+)$/.exec(what) ?? [];
     const live = await cluster.get(kind, namespace, name);
     const givers = live === undefined ? manifests : [live ?? []].flat();
-    return givers.some((giver) => offersOf(giver).includes(what)) ? null : what;
+    return givers.some((giver) => offersOf(giver).includes(what)) ? INTACT : lost(what);
   },
 
-  refused: (_, { cluster, namespace }) => exceededQuota(namespace, cluster),
+  refused: (_, { cluster, namespace }) => judgeQuotas(namespace, cluster),
 };
 
 function named(objects: readonly KubeObject[], name: string): KubeObject | null {
@@ -129,15 +142,18 @@ export function podsBehind(service: KubeObject, pods: readonly KubeObject[]): Ku
 }
 
 /** A workload may have no Pod for a while, because it restarts or somebody has scaled it down. */
-async function lacksPods(service: KubeObject, { cluster, manifests }: Site): Promise<boolean | undefined> {
-  const [{ namespace }, selector] = [refOf(service), selectorOf(service)];
-  if (selector === undefined) return false;
+async function judgeSelectedPods(service: KubeObject, { cluster, manifests }: Site): Promise<Verdict> {
+  const { namespace } = refOf(service);
+  const selector = selectorOf(service);
+  if (selector === undefined) return INTACT;
   const willHavePods = manifests
     .filter((each) => /^(?:Deployment|StatefulSet)$/.test(each.kind) && replicasIn(each) > 0)
     .filter((each) => refOf(each).namespace === namespace)
     .some((each) => podTemplatesOf(each).some(({ labels }) => hasLabels(labels, selector)));
-  const pods = willHavePods ? undefined : await cluster.list("Pod", namespace);
-  return !willHavePods && pods && podsBehind(service, pods)?.length === 0;
+  if (willHavePods) return INTACT;
+  const pods = await cluster.list("Pod", namespace);
+  if (pods === undefined) return UNKNOWN;
+  return podsBehind(service, pods)?.length === 0 ? lost() : INTACT;
 }
 
 /** Without its selector, a Service keeps its old endpoints only until these Pods are replaced. */
@@ -166,23 +182,30 @@ export function targetOf(
 /**
  * A DaemonSet counts its nodes. A CronJob has no Pods between its runs, so its next Pod decides.
  */
-export async function hasNode(workload: KubeObject, cluster: LiveCluster): Promise<boolean | undefined> {
-  if (workload.kind === "DaemonSet") return numberAt(objectAt(workload, "status"), "desiredNumberScheduled") > 0;
+export async function judgePlacement(workload: KubeObject, cluster: LiveCluster): Promise<Verdict> {
+  if (workload.kind === "DaemonSet") {
+    return numberAt(objectAt(workload, "status"), "desiredNumberScheduled") > 0 ? INTACT : lost();
+  }
   const nodes = (await cluster.list("Node", ""))?.map(clusterNode);
-  return nodes?.some((node) => podTemplatesOf(workload).some(({ spec }) => mayRunOn(spec, node)));
+  if (nodes === undefined) return UNKNOWN;
+  const hasNode = nodes.some((node) => podTemplatesOf(workload).some(({ spec }) => mayRunOn(spec, node)));
+  return hasNode ? INTACT : lost();
 }
 
 /** A full quota admits a Pod in place of an old one, but a quota below its use does not. */
-export async function exceededQuota(namespace: string, cluster: LiveCluster): Promise<Verdict> {
+export async function judgeQuotas(namespace: string, cluster: LiveCluster): Promise<Verdict> {
   const quotas = await cluster.list("ResourceQuota", namespace);
-  for (const quota of quotas ?? []) {
+  if (quotas === undefined) return UNKNOWN;
+  for (const quota of quotas) {
     const used = objectAt(objectAt(quota, "status"), "used");
     for (const [resource, limit] of Object.entries(objectAt(objectAt(quota, "spec"), "hard"))) {
       if (!OF_PODS.test(resource) || !(parseQuantity(used[resource]) > parseQuantity(limit))) continue;
       // This shows whether Pods are still being deleted, after which the use may fit.
       await cluster.list("Pod", namespace);
-      return `its quota ${quota.metadata.name} limits ${resource} to ${limit}, but the Pods already use ${used[resource]}`;
+      return lost(
+        `its quota ${quota.metadata.name} limits ${resource} to ${limit}, but the Pods already use ${used[resource]}`,
+      );
     }
   }
-  return quotas && null;
+  return INTACT;
 }

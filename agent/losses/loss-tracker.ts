@@ -93,7 +93,7 @@ export class LossTracker {
     const working = await deletedNeeds(versions, cluster);
     // The controller of a new quota needs a moment to count the Pods.
     for (const each of state.working ?? [])
-      if ((isRefusal(each) && state.admitted) || (await judgeLoss(each, site)) !== null) working.push(each);
+      if ((isRefusal(each) && state.admitted) || (await judgeLoss(each, site)).is !== "intact") working.push(each);
     const admitted = state.admitted ?? (working.length + known.length > 0 ? [] : undefined);
     return { ...withLosses(state, known), ...(admitted && { admitted }), ...(working.length > 0 && { working }) };
   }
@@ -236,9 +236,9 @@ async function lostAmong<Each extends PossibleLoss>(
 ): Promise<Each[]> {
   const [site, lost] = [{ cluster, manifests: objectsAfter(versions) }, [] as Each[]];
   for (const entry of entries) {
-    const what = await judgeLoss(entry, site);
-    if (typeof what === "string") lost.push({ ...entry, what });
-    else if (what === undefined && ifUnknown === "keep") lost.push(entry);
+    const verdict = await judgeLoss(entry, site);
+    if (verdict.is === "lost") lost.push({ ...entry, what: verdict.what });
+    else if (verdict.is === "unknown" && ifUnknown === "keep") lost.push(entry);
   }
   return lost;
 }

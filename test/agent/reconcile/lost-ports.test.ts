@@ -45,12 +45,9 @@ async function isLost({ from, to, declares, mayConnect = true }: Change): Promis
     { dropped: new Set(), mayConnect: () => mayConnect },
   );
   const target = { number: from, isDeclared: declares.length > 0 };
-  return (
-    (await judgeLoss(
-      { kind: "port", object: "v1 Service shop/web", what: "80", target },
-      { cluster, manifests: [] },
-    )) === "80"
-  );
+  const loss = { kind: "port", object: "v1 Service shop/web", what: "80", target } as const;
+  const verdict = await judgeLoss(loss, { cluster, manifests: [] });
+  return verdict.is === "lost" && verdict.what === "80";
 }
 
 test("the Pod's answer decides about a new target port, whatever the Pod declares", async () => {
