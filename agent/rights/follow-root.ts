@@ -58,7 +58,12 @@ export class RootFollower {
     const { kube, log } = this.deps;
     const escalate = { group: "rbac.authorization.k8s.io", resource: "clusterroles", verb: "escalate" };
     if (!(await kube.mayI(escalate))) return;
-    for (const object of rbacToFollow(delegationsFor(root, bundles)).objects) await kube.apply(object, OPTIONS);
+    // A namespace that hangs in Terminating refuses its Role, but the other namespaces need theirs.
+    const failures: unknown[] = [];
+    for (const object of rbacToFollow(delegationsFor(root, bundles)).objects) {
+      await kube.apply(object, OPTIONS).catch((error: unknown) => failures.push(error));
+    }
+    if (failures.length > 0) throw failures[0];
     log.info({ root: root.number }, "applied the rights that the root asks for");
   }
 }

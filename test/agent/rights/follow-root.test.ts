@@ -94,6 +94,31 @@ it("applies the rights of a new root only where the agent may grant them", async
   follower.stop();
 });
 
+it("a namespace that refuses its Role keeps no other namespace from getting its own", async () => {
+  const root = rootDocument({
+    bundles: rootDocument().bundles.map((each) => ({ ...each, namespaces: ["camera", "till"] })),
+  });
+  const applied = new Set<string>();
+  let isTerminating = true;
+  const clock = new FakeClock(0);
+  const kube = {
+    mayI: async () => true,
+    apply: async (object: KubeObject) => {
+      const { namespace } = refOf(object);
+      if (isTerminating && namespace === "camera") throw new Error("the namespace is being terminated");
+      applied.add(`${object.kind} in ${namespace}`);
+    },
+  } as unknown as ConstructorParameters<typeof RootFollower>[0]["kube"];
+  const follower = new RootFollower({ kube, clock, log: quiet });
+  follower.follow(root, { bundles: ["*"] });
+  await new Promise(setImmediate);
+  expect([...applied]).toEqual(expect.arrayContaining(["Role in till", "RoleBinding in till"]));
+  isTerminating = false;
+  clock.advance(60_000);
+  await waitUntil(() => applied.has("RoleBinding in camera"));
+  follower.stop();
+});
+
 it("an agent that may start Pods may also read the Jobs of CronJobs, and the owners of an operator's Pods", () => {
   const kinds = ["CronJob.batch", "Till.example.com"];
   const { objects } = rbacToFollow(rootDocument().bundles.map((each) => ({ ...each, namespaces: ["shop"], kinds })));
