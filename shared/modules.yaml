@@ -373,6 +373,7 @@ repository:
 # Plan which sites each wave of a rollout has.
 waves:
   - approvals.ts
+  - auto-waves.ts
   - create-plan.ts
   - eligibility.ts
   - exported-sites.ts

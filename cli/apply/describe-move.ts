@@ -4,9 +4,11 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { RunView } from "../../shared/api/fleet.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { Rollout } from "../../shared/documents/rollout.ts";
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import { type Rollout, type RolloutWave, writtenWaves } from "../../shared/documents/rollout.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import { formatCount, formatDuration } from "../../shared/texts/labels.ts";
+import { plannedSoaks } from "../../shared/waves/auto-waves.ts";
 import type { BundleHistory } from "../git/bundle-history.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import { type ChangeLine, fieldChanges, formatChange, weighted, yamlLines } from "../inspect/field-changes.ts";
@@ -53,7 +55,8 @@ export async function describeMove(
   const { version } = target.manifest;
   const atBase = await rolloutAtBase(comparison, file);
   const former = atBase ?? (await renamedRollout(comparison, spec));
-  for (const text of former === undefined ? [] : lostCaution(former, spec))
+  const selected = [...runs.records.values()].filter(({ record }) => matchesLabels(spec.sites, record.labels));
+  for (const text of former === undefined ? [] : lostCaution(former, spec, selected.length))
     comparison.notice("warning", [file], `${file} ${text}`);
   const { hub } = comparison;
   const isKnown = atBase?.version !== version && hub?.rollouts.some((each) => each.name === name);
@@ -82,13 +85,9 @@ async function renamedRollout(comparison: Comparison, { bundle, sites }: Rollout
 }
 
 /** A diff shows these edits too, but not that they take the protection from the sites. */
-function lostCaution(before: Rollout, after: Rollout): string[] {
-  const cautionOf = ({ waves, after: awaited = [] }: Rollout) => ({
-    // The sites that no wave takes form a last wave.
-    waves: waves.findIndex(takesAll) + 1 || waves.length + 1,
-    soaks: [...waves, ...awaited].reduce((sum, { soak = "0" }) => sum + durationMs(soak) / 1000, 0),
-  });
-  const [had, has] = [cautionOf(before), cautionOf(after)];
+function lostCaution(before: Rollout, after: Rollout, sites: number): string[] {
+  const had = cautionOf(before, sites);
+  const has = cautionOf(after, sites);
   const left = has.soaks === 0 ? "none" : formatDuration(has.soaks);
   return [
     ...(has.waves >= had.waves
@@ -102,7 +101,19 @@ function lostCaution(before: Rollout, after: Rollout): string[] {
   ];
 }
 
-function takesAll({ sites = {}, take, upTo }: Rollout["waves"][number]): boolean {
+/** Returns the number of waves, and the sum of all soaks in seconds. */
+function cautionOf(spec: Rollout, sites: number): { waves: number; soaks: number } {
+  const written = writtenWaves(spec);
+  const planned = spec.waves === "auto" ? plannedSoaks(sites) : [];
+  const soaks = [...written, ...(spec.after ?? [])].map(({ soak = "0" }) => durationMs(soak) / 1000);
+  return {
+    // The sites that no wave takes form a last wave.
+    waves: written.findIndex(takesAll) + 1 || written.length + planned.length + 1,
+    soaks: [...soaks, ...planned].reduce((sum, seconds) => sum + seconds, 0),
+  };
+}
+
+function takesAll({ sites = {}, take, upTo }: RolloutWave): boolean {
   return Object.keys(sites).length === 0 && (take ?? upTo ?? "100%") === "100%";
 }
 

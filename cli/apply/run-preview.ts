@@ -4,6 +4,7 @@ import type { FleetExport } from "../../shared/api/fleet-export.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import { writtenWaves } from "../../shared/documents/rollout.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
@@ -15,7 +16,7 @@ import { createPlan } from "../../shared/waves/create-plan.ts";
 import { sitesToPlan } from "../../shared/waves/exported-sites.ts";
 import { checkHubValues } from "../../shared/waves/hub-values.ts";
 import type { Plan, Target } from "../../shared/waves/plan.ts";
-import { planForecast, plannedTarget } from "../../shared/waves/plan-forecast.ts";
+import { planForecast, plannedTarget, soonerSentences } from "../../shared/waves/plan-forecast.ts";
 import { spreadWarnings } from "../../shared/waves/stratify.ts";
 import { zoneWarnings } from "../../shared/waves/time-zone.ts";
 import { withVersion } from "../checkout/edit-yaml.ts";
@@ -103,7 +104,7 @@ export class RunPreview {
     checkHubValues(spec, variables);
     const versions = [{ bundle, version, digest, pair: versionOrder(manifest), floor, scope, createdAt }];
     const target = plannedTarget(spec, { ...fleet, versions });
-    const all = sitesToPlan(fleet, basename(file, ".yaml"));
+    const all = sitesToPlan(fleet, basename(file, ".yaml"), bundle);
     const members = await withExclusiveSites(
       all,
       join(this.#comparison.signing.checkout.repository.folder, file),
@@ -203,7 +204,10 @@ export class RunPreview {
     );
     const isProven = ({ name }: { name: string }): boolean => preview.provenWaves.includes(name);
     const waves = plan.waves.map((wave) => (isProven(wave) ? { ...wave, soakSeconds: 0 } : wave));
-    const rules = { waves: spec.waves.filter((wave) => !isProven(wave)), ...(preview.isRollbackRun && { after: [] }) };
+    const rules = {
+      waves: writtenWaves(spec).filter((wave) => !isProven(wave)),
+      ...(preview.isRollbackRun && { after: [] }),
+    };
     const when = this.#schedule(
       { ...rollout, spec: { ...spec, ...rules } },
       target,
@@ -221,6 +225,7 @@ export class RunPreview {
     const waves = plan.waves.length > 1 ? ` in ${plan.waves.length} waves` : "";
     const after = (spec.after ?? []).map(({ rollout }) => `, after ${rollout}`).join("");
     const time = forecastSentence({ forecast }, now);
-    return time === null ? `${waves}${after || ", at once"}` : `${waves}${after}. ${time.slice(0, -1)}`;
+    if (time === null) return `${waves}${after || ", at once"}`;
+    return [`${waves}${after}.`, time, ...soonerSentences(name, spec, plan)].join(" ").slice(0, -1);
   }
 }

@@ -50,9 +50,8 @@ export async function writeBundles(
     const own = filesOf(draft, { requires: requirements.get(name) ?? [], takeover });
     const files: Files = new Map([...own].map(([path, content]) => [posix.join("bundles", name, path), content]));
     let earlier: string | undefined;
-    for (const [rollout, { selector, clusters: selected }] of draft.rollouts) {
-      const sites = list === null ? records : selected.map((cluster) => list.siteOf(cluster));
-      files.set(`rollouts/${rollout}.yaml`, rolloutYaml(name, sites, selector, earlier));
+    for (const [rollout, { selector }] of draft.rollouts) {
+      files.set(`rollouts/${rollout}.yaml`, rolloutYaml(name, selector, earlier));
       earlier = rollout;
     }
     const notes = isImported(each) ? await attemptAll(applications, () => output.addBundle(name, files, old)) : null;
@@ -95,7 +94,7 @@ function secretSources({ files }: OldRepository, drafts: readonly Draft[], list:
       else
         bySite[bundle] = {
           ...bySite[bundle],
-          [name]: Object.fromEntries(same.map((each) => [list.siteOf(each.cluster).id, each.source])),
+          [name]: Object.fromEntries(same.map((each) => [list.siteOf(each.cluster), each.source])),
         };
     }
   }

@@ -25,16 +25,16 @@ import { checkImages } from "./checks/check-images.ts";
 import { lackingValueWarnings, requireValuesFit } from "./checks/refused-values.ts";
 import { warnOfLostEffects } from "./checks/release-warnings.ts";
 import { describeRelease } from "./describe-version.ts";
-import { type FleetOfNewRollout, firstRolloutYaml, shortSoakWarnings } from "./first-files.ts";
+import { firstRolloutYaml } from "./first-files.ts";
 import { type CompareValues, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
 import type { ReleasePlan } from "./plan-release.ts";
+import { plannedWaveLines } from "./planned-waves.ts";
 import { compareWithWaiting } from "./signatures/next-signer.ts";
 import { revertedContentWarnings } from "./versions/reverted-content.ts";
 
 export interface ReleaseReview extends MoveReview {
   /** These rollout files get the version, or a further signature. */
   toSign: readonly RolloutOfBundle[];
-  fleet: FleetOfNewRollout;
 }
 
 /** Returns the violations of the fleet's policies. Throws if an image lacks its signature. */
@@ -56,7 +56,7 @@ export async function reviewRelease(
   compareValues?: CompareValues,
 ): Promise<ReleaseReview> {
   const { context } = signing;
-  const fleet = { sites: await countSites(signing, plan) };
+  await requireSites(signing, plan);
   await requireValuesFit(plan);
   context.printNotes("warning", await lackingValueWarnings(plan));
   await warnOfLostEffects(signing, plan);
@@ -65,24 +65,24 @@ export async function reviewRelease(
   const moves = await reviewMoves(signing, plan, compareValues);
   context.printNotes("warning", plan.built.warnings);
   context.printNotes("warning", await lineEndingWarnings(plan.draft, plan.before?.manifest.source.commit));
-  return { ...moves, toSign, fleet };
+  return { ...moves, toSign };
 }
 
 /**
- * Counts the sites of a first rollout. Throws if the fleet has sites but no record lists the
- * bundle, because the hub would refuse the rollout.
+ * Throws if the fleet has sites but no record lists the bundle of a first rollout, because the hub
+ * would refuse that rollout.
  */
-async function countSites(
+async function requireSites(
   { checkout, context }: SigningContext,
   { name, draft, outdated, built }: ReleasePlan,
-): Promise<number> {
-  if (outdated.every(({ deployed, firstText }) => deployed !== null || firstText !== undefined)) return 0;
+): Promise<void> {
+  if (outdated.every(({ deployed, firstText }) => deployed !== null || firstText !== undefined)) return;
   const records = await readSiteRecords(checkout.repository.folder);
   const listing = records.filter((record) => matchesAnyPattern(record.bundles, name));
   const count = listing.filter((record) => isInScope(built.manifest, record)).length;
   if (count < listing.length)
     context.print(`the scope includes ${count} of ${listing.length} sites: a rollout leaves out the others`);
-  if (listing.length > 0 || records.length === 0) return count;
+  if (listing.length > 0 || records.length === 0) return;
   throw new AppError("record", `no site record lists the bundle ${name}`, {
     fix: `run \`skerry bundle add ${shellLine(draft.path.slice("bundles/".length))}\` first; --selector chooses the sites`,
   });
@@ -125,22 +125,19 @@ function printVersion({ context, dryRun }: SigningContext, plan: ReleasePlan, re
 }
 
 /** Anyone who can push can change a rollout file, so its signers are shown the whole file. */
-async function printRollouts(
-  signing: SigningContext,
-  plan: ReleasePlan,
-  { toSign, fleet }: ReleaseReview,
-): Promise<void> {
+async function printRollouts(signing: SigningContext, plan: ReleasePlan, { toSign }: ReleaseReview): Promise<void> {
   const { context } = signing;
   const { version, draft } = plan;
   await printCommit(signing, [...draft.paths, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits);
-  for (const { file, deployed, written, text, firstText } of plan.outdated) {
+  for (const rollout of plan.outdated) {
+    const { file, deployed, written } = rollout;
     context.print(`roll out with ${file}: ${deployed ?? "new"} -> ${version}`);
     if (deployed !== null && written !== deployed && written !== version)
       context.printNotes("warning", [`${version} replaces the version ${written} that you have written into ${file}`]);
-    if (text === null && firstText === undefined) context.printNotes("warning", shortSoakWarnings(file, fleet));
+    context.print(await plannedWaveLines(plan, rollout, nextRollout(plan, rollout)));
   }
   for (const rollout of rolloutRule(plan.root) === null ? [] : toSign) {
-    const lines = nextRollout(plan, rollout, fleet).trimEnd().split(/\r?\n/);
+    const lines = nextRollout(plan, rollout).trimEnd().split(/\r?\n/);
     context.print(
       `sign ${rollout.file}:`,
       lines.map((line) => `  ${line}`),
@@ -157,12 +154,8 @@ export function bundleRule(root: RootDocument, name: string): SigningRule {
   return { root, role: requireDelegation(root, name, `root/${root.number}.json`), namespace: BUNDLE_NAMESPACE };
 }
 
-export function nextRollout(
-  { name, version, built }: ReleasePlan,
-  { text, firstText }: RolloutOfBundle,
-  fleet: FleetOfNewRollout,
-): string {
-  const next = withVersion(text ?? firstText ?? firstRolloutYaml(name, version, fleet), version);
+export function nextRollout({ name, version, built }: ReleasePlan, { text, firstText }: RolloutOfBundle): string {
+  const next = withVersion(text ?? firstText ?? firstRolloutYaml(name, version), version);
   // A removal has no variables, and the hub refuses values for variables that do not exist.
   const dropsValues = built.manifest.remove === true && /^values:/m.test(next);
   return dropsValues ? editYaml(next, (yaml) => yaml.delete("values")) : next;

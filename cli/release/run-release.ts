@@ -31,7 +31,6 @@ import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.t
 import { causesOf } from "./cause-commits.ts";
 import { pauseWarnings } from "./checks/pause-warnings.ts";
 import { stopSentence } from "./describe-version.ts";
-import type { FleetOfNewRollout } from "./first-files.ts";
 import { type CompareValues, confirmMoves } from "./moves/review-moves.ts";
 import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
 import {
@@ -100,7 +99,7 @@ interface ReleaseOrder {
 export async function signRelease(
   signing: SigningContext,
   plan: ReleasePlan,
-  { toSign, fleet }: Pick<ReleaseReview, "toSign" | "fleet">,
+  { toSign }: Pick<ReleaseReview, "toSign">,
   order: ReleaseOrder,
 ): Promise<void> {
   const { checkout, keys } = signing;
@@ -114,7 +113,7 @@ export async function signRelease(
   const trailers = order.trailers ?? (await causesOf(checkout.repository, plan.draft.paths, outdated));
   await commitSources(signing, plan, order, author);
   if (!plan.isPublished) await publishVersion(signing, plan, command, mirror);
-  const unsigned = await writeRollouts(signing, plan, toSign, fleet);
+  const unsigned = await writeRollouts(signing, plan, toSign);
   await saveDraft({ ...plan.draft, edits: laterEdits }, signing.context.journal);
   const subject = `${verb === "Restore" ? "Revert to" : "Roll out"} ${name} ${version}`;
   await checkout.commit(
@@ -131,12 +130,12 @@ export async function signRelease(
 async function proposeRelease(
   signing: SigningContext,
   plan: ReleasePlan,
-  { toSign, fleet }: ReleaseReview,
+  { toSign }: ReleaseReview,
   order: ReleaseOrder,
 ): Promise<void> {
   const { checkout } = signing;
   await commitSources(signing, plan, order);
-  await writeRollouts(signing, plan, toSign, fleet);
+  await writeRollouts(signing, plan, toSign);
   await checkout.commit(await filesOfRollouts(checkout, toSign), `Propose ${plan.name} ${plan.version}`);
   await checkout.push();
 }
@@ -306,7 +305,6 @@ async function writeRollouts(
   { context: { journal }, keys }: SigningContext,
   plan: ReleasePlan,
   rollouts: readonly RolloutOfBundle[],
-  fleet: FleetOfNewRollout,
 ): Promise<{ file: string; missing: MissingSigners } | null> {
   const { root } = plan;
   const { folder } = plan.draft;
@@ -316,7 +314,7 @@ async function writeRollouts(
   let unsigned: { file: string; missing: MissingSigners } | null = null;
   for (const rollout of rollouts) {
     const { name, file, text } = rollout;
-    const next = nextRollout(plan, rollout, fleet);
+    const next = nextRollout(plan, rollout);
     if (next !== text) await writeJournaled(join(folder, file), next, journal);
     if (rule === null) continue;
     const authorization = await writeRolloutAuthorization(folder, name, (await readRootChain(folder)).newest, journal);

@@ -8,6 +8,7 @@ import { hashValues } from "../../shared/render/values-hash.ts";
 import { withLocation } from "../../shared/repository/open-rollout-file.ts";
 import { type AuthorizedContent, refuseOlderAuthorization } from "../../shared/verify/rollout-authorization.ts";
 import { compareVersions } from "../../shared/version-order.ts";
+import { withPlannedPace } from "../../shared/waves/auto-waves.ts";
 import { checkHubValues } from "../../shared/waves/hub-values.ts";
 import type { Target } from "../../shared/waves/plan.ts";
 import type { AcceptedVersion, BundleVersion, RepositoryState, RolloutFile } from "../repository/repository-state.ts";
@@ -101,6 +102,17 @@ function isProcessed({ sha256 }: RolloutFile, seen: SeenRollout | undefined): bo
   return seen?.sha256 === sha256 && seen.refused === null;
 }
 
+/**
+ * Returns true if the file says what it said when the run was planned. The seed of a plan is the
+ * hash of its file, which still matches after a release of Skerry has changed a default.
+ */
+function isPlannedFrom({ spec: stored, plan }: Run, spec: Rollout, sha256: string): boolean {
+  if (stringifySorted(stored) === stringifySorted(withPlannedPace(spec, plan))) return true;
+  const isSameVersion =
+    stored.version === spec.version && stringifySorted(stored.values) === stringifySorted(spec.values);
+  return isSameVersion && plan.seed === sha256;
+}
+
 export function changeOf(name: string, file: RolloutFile, context: FileContext): RolloutChange {
   const { bundles, seen, last, people } = context;
   const { commit, sha256 } = file;
@@ -114,7 +126,7 @@ export function changeOf(name: string, file: RolloutFile, context: FileContext):
   // The same content was signed again with a higher number.
   if (isProcessed(file, seen)) return { kind: "restored", seen: next };
   const wasInterrupted = seen !== undefined && (seen.sha256 === null || seen.refused !== null);
-  const isSame = last !== undefined && stringifySorted(last.spec) === stringifySorted(spec);
+  const isSame = last !== undefined && isPlannedFrom(last, spec, sha256);
   if (wasInterrupted && isSame && !context.isRenamedBack && last.revert?.because.kind !== "file") {
     return { kind: "restored", seen: next };
   }

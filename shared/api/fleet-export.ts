@@ -60,6 +60,8 @@ export const fleetExport = z.strictObject({
   choice: z.optional(
     z.object({
       longSilent: z.array(siteId),
+      /** Lists the sites that cannot answer soon. With `bundle`, only that bundle is held there. */
+      slow: z.optional(z.array(z.object({ site: siteId, bundle: z.optional(dnsLabel) }))),
       /**
        * Lists the sites that have a version whose run has not completed, with their wave's index.
        */

@@ -107,7 +107,7 @@ export const rolloutFile = z.strictObject({
   /** Values for the variables that the hub may set. */
   values: z.optional(variableValues),
   prepare: z.optional(z.strictObject({ ready: percent, approveTakeover: z.optional(z.boolean()) })),
-  waves: z.optional(waves),
+  waves: z.optional(z.union([z.literal("auto"), waves], "must be `auto`, or a list of waves")),
   quorum: z.optional(percent),
   pace: z.optional(
     z.strictObject({
@@ -130,7 +130,7 @@ export const rolloutFile = z.strictObject({
       then: z.optional(z.enum(["pause", "revertWave", "revertAll"])),
     }),
   ),
-  /** What the hub does if it blames the version for crashes. By default, it only warns. */
+  /** What the hub does if it blames the version for crashes. */
   crashes: z.optional(z.enum(["warn", "pause"])),
   site: z.optional(
     z.strictObject({
@@ -151,20 +151,28 @@ export const rolloutFile = z.strictObject({
 export type RolloutFile = z.infer<typeof rolloutFile>;
 /** A rollout file with its defaults filled in. */
 export type Rollout = ReturnType<typeof withRolloutDefaults>;
-export type RolloutWave = Rollout["waves"][number];
+export type RolloutWave = ReturnType<typeof withWaveDefaults>;
 
+/** Waves that the hub plans tolerate the few sites that fail for reasons of their own. */
+export const PLANNED_FAILURE = { over: "10%", minSample: 5 };
+const WRITTEN_FAILURE = { over: "0%", minSample: 1 };
+
+/** The default pace depends on the size of the fleet, so `withPlannedPace` adds it to a plan. */
 export function withRolloutDefaults(file: RolloutFile) {
+  const { waves: written = "auto" } = file;
+  const failure = written === "auto" ? PLANNED_FAILURE : WRITTEN_FAILURE;
   return {
     ...file,
     values: file.values ?? {},
-    waves: (file.waves ?? []).map(withWaveDefaults),
+    waves: written === "auto" ? written : written.map(withWaveDefaults),
     quorum: file.quorum ?? "50%",
     failure: {
-      over: file.failure?.over ?? "0%",
-      minSample: file.failure?.minSample ?? 1,
+      over: file.failure?.over ?? failure.over,
+      minSample: file.failure?.minSample ?? failure.minSample,
       // oxlint-disable-next-line unicorn/no-thenable -- as above
       then: file.failure?.then ?? "pause",
     },
+    crashes: file.crashes ?? "pause",
     site: {
       deadline: file.site?.deadline ?? "30m",
       offlineAfter: file.site?.offlineAfter ?? "5m",
@@ -172,6 +180,11 @@ export function withRolloutDefaults(file: RolloutFile) {
     },
     late: file.late ?? "next",
   };
+}
+
+/** Returns the waves that the file itself lists. With `waves: auto`, there are none. */
+export function writtenWaves({ waves: written }: Pick<Rollout, "waves">): readonly RolloutWave[] {
+  return written === "auto" ? [] : written;
 }
 
 function withWaveDefaults(entry: z.infer<typeof wave>) {

@@ -27,6 +27,11 @@ export function forecastSentence(
   return sentences.length === 0 ? null : sentences.join(" ");
 }
 
+/** Says how a person can cut the soak of a wave short. The text has no full stop. */
+export function soonerAdvice(rollout: string, wave: string): string {
+  return `To go on without the soak, run \`skerry rollout promote ${rollout} --wave ${wave} --reason TEXT\``;
+}
+
 export function waitText(waitsFor: Forecast["waitsFor"]): string {
   return WAITS[waitsFor?.kind as ForecastWait]?.(waitsFor?.wave) ?? "has to wait";
 }

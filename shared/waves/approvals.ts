@@ -1,9 +1,9 @@
-import type { Rollout } from "../documents/rollout.ts";
+import { type Rollout, writtenWaves } from "../documents/rollout.ts";
 import type { Plan } from "./plan.ts";
 
 /** How many people must approve this wave before the next one opens. */
-export function approvalsAfter({ waves }: Pick<Rollout, "waves">, wave: string | undefined): number {
-  return waves.find(({ name }) => name === wave)?.approve ?? 0;
+export function approvalsAfter(spec: Pick<Rollout, "waves">, wave: string | undefined): number {
+  return writtenWaves(spec).find(({ name }) => name === wave)?.approve ?? 0;
 }
 
 /**
@@ -11,7 +11,7 @@ export function approvalsAfter({ waves }: Pick<Rollout, "waves">, wave: string |
  * only the sites of later waves.
  */
 export function approvalWarnings(spec: Pick<Rollout, "waves">, { waves }: Pick<Plan, "waves">): string[] {
-  return spec.waves.flatMap(({ name, approve }) => {
+  return writtenWaves(spec).flatMap(({ name, approve }) => {
     const index = waves.findIndex((wave) => wave.name === name);
     if (approve === undefined || (index !== -1 && index < waves.length - 1)) return [];
     const start = `the approval of wave ${name} protects no site`;

@@ -1,16 +1,17 @@
 import { sha256Hex } from "../crypto/sha256.ts";
 import { matchesLabels } from "../documents/label-selector.ts";
-import type { Rollout, RolloutWave } from "../documents/rollout.ts";
+import { type Rollout, type RolloutWave, writtenWaves } from "../documents/rollout.ts";
 import { durationMs } from "../documents/schema-types.ts";
 import { AppError } from "../errors.ts";
 import { listFirst } from "../list-first.ts";
 import { ownValue } from "../own-value.ts";
+import { autoWaves, type Cargo } from "./auto-waves.ts";
+import { chooseSites } from "./choose-sites.ts";
 import { ineligibleReason, isOutOfScope } from "./eligibility.ts";
 import { sitesWithOwnValues } from "./hub-values.ts";
 import { minCount, tolerableUnhealthy } from "./percent.ts";
 import type { ExcludedSite, Plan, PlannedWave, Target } from "./plan.ts";
 import { type PlanSite, runningAt, unhealthyObjects } from "./plan.ts";
-import { stratify } from "./stratify.ts";
 import { timeZoneOf, ZONE_LABEL } from "./time-zone.ts";
 
 /**
@@ -22,7 +23,13 @@ import { timeZoneOf, ZONE_LABEL } from "./time-zone.ts";
  * if the selection or a wave matches no site, and `record`, `scope` or `floor` if no selected site
  * can run the target.
  */
-export function createPlan(spec: Rollout, target: Target, fleet: readonly PlanSite[], seed: string): Plan {
+export function createPlan(
+  spec: Rollout,
+  target: Target,
+  fleet: readonly PlanSite[],
+  seed: string,
+  cargo: Cargo = "version",
+): Plan {
   if (fleet.length === 0) {
     throw new AppError("schema", "the fleet has no site yet", {
       where: "/sites",
@@ -50,7 +57,7 @@ export function createPlan(spec: Rollout, target: Target, fleet: readonly PlanSi
   checkTimeZones(spec, eligible);
   const own = sitesWithOwnValues(spec, eligible);
   const avoided = new Set([...fewUnhealthySites(eligible, target), ...eligible.filter((each) => each.isLongSilent)]);
-  const waves = planWaves(spec, eligible, avoided);
+  const waves = spec.waves === "auto" ? autoWaves(spec, eligible, avoided, cargo) : planWaves(spec, eligible, avoided);
   const passedOver = sitesPassedOver(spec, waves, avoided);
   return {
     seed,
@@ -79,7 +86,7 @@ function sitesPassedOver(spec: Rollout, waves: readonly PlannedWave[], avoided: 
   const passedOver = new Set<string>();
   let remaining = [...avoided];
   for (const { name, sites } of remaining.length === 0 ? [] : waves) {
-    const selector = spec.waves.find((wave) => wave.name === name)?.sites ?? {};
+    const selector = writtenWaves(spec).find((wave) => wave.name === name)?.sites ?? {};
     const taken = new Set(sites);
     remaining = remaining.filter(({ id }) => !taken.has(id));
     for (const { id, labels } of remaining) if (matchesLabels(selector, labels)) passedOver.add(id);
@@ -91,8 +98,8 @@ function sitesPassedOver(spec: Rollout, waves: readonly PlannedWave[], avoided: 
  * Refuses a wave in which no site can run the target, because later waves would then get a version
  * that this wave has not tested.
  */
-function checkWavesCanTest({ waves }: Rollout, target: Target, selected: readonly PlanSite[]): void {
-  for (const [index, { name, sites }] of waves.entries()) {
+function checkWavesCanTest(spec: Rollout, target: Target, selected: readonly PlanSite[]): void {
+  for (const [index, { name, sites }] of writtenWaves(spec).entries()) {
     const members = sites === undefined ? [] : selected.filter(({ labels }) => matchesLabels(sites, labels));
     const [first] = members;
     if (first === undefined || members.some((member) => ineligibleReason(member, target) === null)) continue;
@@ -143,7 +150,7 @@ function shuffle(members: readonly PlanSite[], seed: string): PlanSite[] {
 function planWaves(spec: Rollout, eligible: readonly PlanSite[], avoided: ReadonlySet<PlanSite>): PlannedWave[] {
   const waves: PlannedWave[] = [];
   let remaining = eligible;
-  for (const [index, wave] of spec.waves.entries()) {
+  for (const [index, wave] of writtenWaves(spec).entries()) {
     const members = membersOf(wave, index, remaining, eligible.length, avoided);
     const takesAll = wave.sites === undefined && wave.take === undefined && wave.upTo === undefined;
     if (members.length === 0 && takesAll) continue;
@@ -179,27 +186,9 @@ function membersOf(
       fix: "correct the label",
     });
   }
-  if (take !== undefined) return choose(toCount(take, matching.length), matching, spread, avoided);
+  if (take !== undefined) return chooseSites(toCount(take, matching.length), matching, spread, avoided);
   if (upTo === undefined) return matching;
-  return choose(Math.max(0, toCount(upTo, total) - (total - remaining.length)), matching, spread, avoided);
-}
-
-/**
- * Takes the sites with an unfinished version first, so that a fix reaches them early, and daily
- * merges do not scatter versions over the fleet. An avoided site is taken only if no other is left.
- */
-function choose(
-  count: number,
-  matching: readonly PlanSite[],
-  spread: readonly string[],
-  avoided: ReadonlySet<PlanSite>,
-): readonly PlanSite[] {
-  const rankOf = (member: PlanSite): number =>
-    avoided.has(member) ? Number.POSITIVE_INFINITY : (member.unfinishedWave ?? Number.MAX_SAFE_INTEGER);
-  const chosen: PlanSite[] = [];
-  for (const [, members] of [...Map.groupBy(matching, rankOf)].toSorted(([a], [b]) => a - b))
-    if (chosen.length < count) chosen.push(...stratify(spread, members, count - chosen.length));
-  return chosen;
+  return chooseSites(Math.max(0, toCount(upTo, total) - (total - remaining.length)), matching, spread, avoided);
 }
 
 function toCount(amount: number | string, of: number): number {
@@ -207,7 +196,7 @@ function toCount(amount: number | string, of: number): number {
 }
 
 function sitesOfSeveralWaves(spec: Rollout, eligible: readonly PlanSite[]): Plan["doubly"] {
-  const selective = spec.waves.filter(({ sites }) => sites !== undefined);
+  const selective = writtenWaves(spec).filter(({ sites }) => sites !== undefined);
   if (selective.length < 2) return [];
   return eligible
     .map(({ id, labels }) => ({

@@ -93,8 +93,8 @@ function startsOf({ sites }: CourseWave, opensAt: number, course: Course, openin
 
 /** Returns when the wave's gate can pass, or infinity if it never can. */
 function passesAt(wave: CourseWave, opensAt: number, course: Course, openingAt: OpeningAt): number {
-  const { sites, success, soakSeconds, soaksSince = Number.POSITIVE_INFINITY } = wave;
-  if (sites.length === 0) return opensAt;
+  const { sites, success, soakSeconds, soaksSince = Number.POSITIVE_INFINITY, slowSites = 0 } = wave;
+  if (sites.length <= slowSites) return opensAt;
   const starts = startsOf(wave, opensAt, course, openingAt);
   const waiting = starts.filter(({ site }) => !site.mayStartAtOnce);
   const started = starts.filter(({ site }) => site.mayStartAtOnce);
@@ -102,7 +102,7 @@ function passesAt(wave: CourseWave, opensAt: number, course: Course, openingAt: 
     ...started.map(({ site }) => site.healthySince ?? opensAt),
     ...pacedStarts(waiting, course.pace?.perMinute, openingAt),
   ]);
-  const quorum = quorumSize(course.quorum, sites.length);
+  const quorum = quorumSize(course.quorum, sites.length - slowSites);
   const hasQuorumAt = ascending(starts.map(({ from }) => from))[quorum - 1] as number;
 
   // A site counts from its start on, so each site that starts before the soak begins can delay it.

@@ -3,6 +3,7 @@ import type { Forecast } from "../api/forecast.ts";
 import type { Rollout } from "../documents/rollout.ts";
 import { compareVersionOrder, durationMs, shortenDigest } from "../documents/schema-types.ts";
 import { hashValues } from "../render/values-hash.ts";
+import { soonerAdvice } from "../texts/forecast-text.ts";
 import { approvalsAfter } from "./approvals.ts";
 import { type Course, type CourseSite, forecastOf } from "./forecast.ts";
 import type { Plan, Target } from "./plan.ts";
@@ -55,6 +56,13 @@ export function planForecast(spec: Rollout, target: Target, plan: Plan, fleet: F
       }),
     })),
   });
+}
+
+/** Says how to go faster than a plan of the hub, because nobody has chosen its soaks. */
+export function soonerSentences(rollout: string, { waves }: Pick<Rollout, "waves">, plan: Plan): string[] {
+  const [first] = plan.waves;
+  if (waves !== "auto" || first === undefined || first.soakSeconds === 0) return [];
+  return [`${soonerAdvice(rollout, first.name)}.`];
 }
 
 function startOf(

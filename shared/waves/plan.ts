@@ -18,6 +18,14 @@ export interface PlanSite {
   barred?: string | undefined;
   /** Is set if the site has been silent for a day, so that it cannot test a version. */
   isLongSilent?: true | undefined;
+  /** Is set if the site is held, needs its owner, has never reported, or has long been silent. */
+  isSlow?: boolean | undefined;
+  /** Is set if the site is updated by USB drive. */
+  isVisited?: boolean | undefined;
+  /** Is set if the site is not connected at the moment. */
+  isAbsent?: boolean | undefined;
+  /** Is set if the site does not run the bundle with its newest site record yet. */
+  lacksRecord?: boolean | undefined;
   /** This is the index of the site's wave, if it got a version whose run has not completed. */
   unfinishedWave?: number | undefined;
   site: { report: { body: { items: readonly Running[] } } | null };
@@ -100,6 +108,10 @@ export interface PlannedWave {
   soakSeconds: number;
   /** A percentage, as it is written in the rollout file. */
   success: string;
+  /** With `waves: auto`, so many sites may fail before `failure.over` applies. */
+  toleratedFailures?: number;
+  /** With `waves: auto`, the quorum does not wait for so many sites that cannot answer soon. */
+  slowSites?: number;
 }
 
 /** A selected site that cannot run the target. */

@@ -1,4 +1,4 @@
-import type { Rollout } from "../documents/rollout.ts";
+import { type Rollout, writtenWaves } from "../documents/rollout.ts";
 import { listFirst } from "../list-first.ts";
 import { ownValue } from "../own-value.ts";
 import type { Plan, PlanSite } from "./plan.ts";
@@ -61,7 +61,7 @@ export function spreadWarnings(
   fleet: readonly PlanSite[],
 ): string[] {
   const labels = [
-    ...new Set(spec.waves.flatMap(({ name, spread = [] }) => (name === waves.at(-1)?.name ? [] : spread))),
+    ...new Set(writtenWaves(spec).flatMap(({ name, spread = [] }) => (name === waves.at(-1)?.name ? [] : spread))),
   ];
   const values = new Map(fleet.map((member) => [member.id, spreadValues(labels, member)]));
   const valuesIn = (some: Plan["waves"]) =>

@@ -143,7 +143,7 @@ test("plan without --fleet asks the hub, and shows dry-run results of the same v
   if (one === undefined) throw new Error("no run");
   const rows = [{ code: null, diff: null, sites: 1, first: ["s-1"] }];
   hub.show({ members: [memberOf("s-1")], runs: [{ ...one, preview: { rows, more: 0, sites: 1 } }] });
-  const file = (version: string) => `kind: Rollout/v1\nbundle: pos\nversion: ${version}\nsites: {}\n`;
+  const file = (version: string) => `kind: Rollout/v1\nbundle: pos\nversion: ${version}\nsites: {}\nwaves: []\n`;
   writeFileSync(join(folder, "pos.yaml"), file(one.run.target.version));
   const { code, out, err } = await skerry("plan", "pos.yaml");
   expect(err).toEqual([]);

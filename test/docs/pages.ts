@@ -92,7 +92,6 @@ export const PAGES: readonly Page[] = [
       bundle: "pos",
       version: "1.0.0",
       sites: {},
-      waves: [{ name: "lab" }],
     }),
   },
   { name: "agent", schema: agentConfig },

@@ -5,7 +5,14 @@ intro: |
   rollouts/<name>.yaml` shows which site is in which wave, and `skerry rollout schema` prints a JSON
   schema for editors.
 examples:
-  - title: A rollout in waves
+  - title: The file that `skerry release` writes
+    text: |
+      kind: Rollout/v1
+      bundle: pos
+      version: 1.4.2
+      sites: {}
+      waves: auto
+  - title: A rollout with its own waves
     text: |
       kind: Rollout/v1
       bundle: pos
@@ -21,7 +28,7 @@ examples:
       quorum: 50%
       pace: { concurrent: 200, perMinute: 300, ramp: 1.5 }
       failure: { over: 2%, minSample: 5, then: revertWave }
-      crashes: pause
+      crashes: warn
       site: { deadline: 30m, offlineAfter: 5m, reportEvery: 60s }
       offlineAtMost: 20%
       late: next
@@ -59,13 +66,13 @@ keys:
   pace.perMinute: How many sites are given the version in any minute.
   pace.ramp: >-
     How many sites may update at once for each site that is already healthy on the version. The minimum is one site.
-  failure.over: The share of a wave's finished sites that may fail. If more fail, `failure.then` applies.
-  failure.minSample: How many sites of a wave must have finished before `failure.over` counts.
+  failure.over: The share of a wave's finished sites that may fail. If more fail, `failure.then` applies. With your own waves, the default is `0%`.
+  failure.minSample: How many sites of a wave must have finished before `failure.over` counts. With your own waves, the default is `1`.
   failure.then: >-
     After too many failures, `pause` stops the run, `revertWave` also reverts the failed wave, and `revertAll` reverts all waves.
   crashes: >-
     With `pause`, the run pauses if the hub [blames its version for crashes](../operate/crashes.md). With `warn`,
-    which is the default, the hub only lists them and sends an alert.
+    the hub only lists them and sends an alert.
   site.deadline: >-
     How long a site may take until it is healthy. The time starts when it is given the version, and again when it
     accepts. After that, a connected site that has not committed the version counts as failed.
@@ -87,6 +94,8 @@ keys:
   exclusive: >-
     With `true`, the rollout keeps its sites even if a run of another rollout begins later. `skerry bundle remove
     --selector` writes it.
+  waves: >-
+    With `auto`, the hub [plans the waves](rollout-rules.md#the-plan). `[]` updates all sites at once.
   waves[].name: The name of the wave, unique in the file.
   waves[].sites: Only sites with these labels.
   waves[].take: >-
@@ -100,7 +109,7 @@ keys:
   waves[].success: The share of the counted sites that must stay healthy for `soak`, and until the run completes.
   waves[].approve: How many people must approve before the next wave starts. The person who started the run does not count.
 defaults:
-  pace.concurrent: no limit
+  pace.concurrent: 2% of the sites and at least 10, but no limit with your own waves
   pace.perMinute: no limit
   pace.ramp: no limit
   prepare.ready: no dry run first
@@ -112,8 +121,10 @@ defaults:
   waves[].take: all that match
   waves[].upTo: no limit
   waves[].spread: none
+  waves[].soak: '`"0"`'
+  waves[].success: "`100%`"
   waves[].approve: none
 sections:
   waves: >-
-    The waves start one after the other, in this order. Each site is in the first wave that takes it. Sites that no
+    Your own waves start one after the other, in this order. Each site is in the first wave that takes it. Sites that no
     wave takes form a last wave named `rest`.

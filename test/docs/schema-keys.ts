@@ -77,7 +77,7 @@ export function keysOf(schema: Schema, named: readonly NamedType[], path = "", r
   }
   if (type === "array" && isObject(element, named)) return keysOf(element, named, `${path}[]`, "");
   if (type === "record" && isObject(valueType, named)) return keysOf(valueType, named, `${path}.NAME`, "");
-  const objects = nameOf(inner, named) === null ? options.filter((option) => isObject(option, named)) : [];
+  const objects = nameOf(inner, named) === null ? options.filter((option) => hasKeys(option, named)) : [];
   const below = objects.flatMap((option) => keysOf(option, named, path));
   // A file has only one of several forms, so no key of them is always required.
   if (objects.length > 1) for (const key of below) delete key.requiredIn;
@@ -96,6 +96,10 @@ function unwrap(schema: Schema): { inner: Schema; isOptional: boolean; defaultVa
 
 function isObject(schema: Schema | undefined, named: readonly NamedType[]): schema is Schema {
   return schema !== undefined && nameOf(schema, named) === null && definitionOf(schema).type === "object";
+}
+
+function hasKeys(schema: Schema, named: readonly NamedType[]): boolean {
+  return isObject(schema, named) || isObject(definitionOf(schema).element, named);
 }
 
 function typeOf(schema: Schema, named: readonly NamedType[]): string {

@@ -9,7 +9,7 @@ import type { Place } from "./site-agent.ts";
 
 const IMAGE = { ref: "registry.example.com/app", digest: `sha256:${"a1".repeat(32)}` };
 
-/** This is the file of docs/operate/safe-release.md for nine sites, with shorter times. */
+/** This file has written waves for nine sites, so that the soaks can be short. */
 export const SAFE_FILE = {
   prepare: { ready: "95%" },
   waves: [

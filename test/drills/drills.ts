@@ -1,5 +1,3 @@
-import { load } from "js-yaml";
-import { firstRolloutYaml } from "../../cli/release/first-files.ts";
 import { type DrillFleet, SAFE_FILE } from "./drill-fleet.ts";
 import { type Damage, type DrillSite, setDamage } from "./drill-site.ts";
 
@@ -184,13 +182,6 @@ export const DRILLS: readonly Drill[] = [
     change: (fleet) => fleet.release("pos"),
     effect: breaks("pos", { at: ["s-9"] }),
     expected: { reached: "second wave", back: "by themselves", isNamed: true },
-    namedBy: /pos 2.0.0 is paused/,
-  },
-  {
-    name: "The same, with the generated rollout file",
-    change: (fleet) => fleet.release("pos", {}, load(firstRolloutYaml("pos", "2.0.0", { sites: 9 })) as object),
-    effect: breaks("pos", { at: ["s-9"] }),
-    expected: { reached: "all waves", back: "by themselves", isNamed: true },
     namedBy: /pos 2.0.0 is paused/,
   },
   {

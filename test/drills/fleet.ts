@@ -76,7 +76,7 @@ export abstract class Fleet<Site extends SiteAgent> {
   }
 
   name(bundle: string, version: string, file: object, rollout = bundle): void {
-    const text = JSON.stringify({ kind: "Rollout/v1", bundle, version, sites: {}, ...file });
+    const text = JSON.stringify({ kind: "Rollout/v1", bundle, version, sites: {}, waves: [], ...file });
     this.commit("main", { [`rollouts/${rollout}.yaml`]: text });
   }
 

@@ -72,7 +72,7 @@ for (const release of RELEASES.slice(1)) {
     // The agent fetches the second version as a delta.
     for (const version of ["1.0.0", "1.1.0"]) {
       await fleet.release({ version, greeting: version });
-      fleet.put("rollouts/pos.yaml", stringify({ kind: "Rollout/v1", bundle: "pos", version, sites: {} }));
+      fleet.put("rollouts/pos.yaml", stringify({ kind: "Rollout/v1", bundle: "pos", version, sites: {}, waves: [] }));
       await fleet.commit(`Deploy pos ${version}`);
       await waitFor(async () => {
         const { body } = await ask(cluster, "GET", "/api/v1/namespaces/shop/configmaps/till");

@@ -595,7 +595,7 @@ test("a hub says that its database file is gone, until the file is back", async 
 test("a hub says that main was rewritten, and follows it all the same", async () => {
   hub = await start();
   await waitFor(async () => expect((await view()).runs).toHaveLength(1));
-  const rollout = "kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\n";
+  const rollout = "kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\nwaves: []\n";
   commitFiles(join(dir, "fleet.git"), "main", { "rollouts/pos.yaml": rollout }, "rewritten", true);
   await waitFor(async () => expect((await view()).runs.at(-1)).toMatchObject({ id: "pos-2", blockers: [] }));
   expect((await view()).findings).toContainEqual(expect.objectContaining({ cause: "history-lost", part: "main" }));

@@ -152,8 +152,8 @@ test("a rollout with `after` still gets a version that staging completed before 
     lab.repository.commit(
       "main",
       {
-        "rollouts/staging.yaml": `{ kind: Rollout/v1, bundle: pos, version: ${staging}.0.0, sites: { ring: staging } }`,
-        "rollouts/pos.yaml": `{ kind: Rollout/v1, bundle: pos, version: ${shops}.0.0, sites: { ring: shop }, after: [{ rollout: staging }] }`,
+        "rollouts/staging.yaml": `{ kind: Rollout/v1, bundle: pos, version: ${staging}.0.0, sites: { ring: staging }, waves: [] }`,
+        "rollouts/pos.yaml": `{ kind: Rollout/v1, bundle: pos, version: ${shops}.0.0, sites: { ring: shop }, waves: [], after: [{ rollout: staging }] }`,
       },
       "deploy",
     );

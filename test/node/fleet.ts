@@ -161,7 +161,10 @@ export class Fleet {
     for (const signer of signers) await this.skerry("bundle", "sign", `${name}@${version}`, "--key", this.key(signer));
     await this.skerry("bundle", "publish", `${name}@${version}`, ...(to === undefined ? [] : ["--to", to]));
     if (rollout === false) return;
-    this.put(`rollouts/${name}.yaml`, stringify({ kind: "Rollout/v1", bundle: name, version, sites: {}, ...rollout }));
+    this.put(
+      `rollouts/${name}.yaml`,
+      stringify({ kind: "Rollout/v1", bundle: name, version, sites: {}, waves: [], ...rollout }),
+    );
     await this.commit(`Deploy ${name} ${version}`);
   }
 

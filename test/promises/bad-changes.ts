@@ -76,7 +76,7 @@ class Play {
 
   commit(rollout: string, file: object, author = "ada"): void {
     const site = { deadline: `${DEADLINE_MS / 1000}s`, offlineAfter: "20s", reportEvery: "15s" };
-    const text = JSON.stringify({ kind: "Rollout/v1", bundle: "pos", site, ...file });
+    const text = JSON.stringify({ kind: "Rollout/v1", bundle: "pos", waves: [], site, ...file });
     this.world.repository.commit(rollout, `# change ${(this.#changes += 1)}\n${text}`, author);
     this.world.hub.pollRepository();
   }

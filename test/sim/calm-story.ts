@@ -23,7 +23,7 @@ export class CalmStory {
     const { context, hosts } = this.story;
     const { queue, random } = context;
     queue.after(this.end - queue.now - 1, () => context.checker.fail("settled", "pos-2 has not completed", ["pos-2"]));
-    const first = { kind: "Rollout/v1", bundle: "pos", version: this.publish(1), sites: {} };
+    const first = { kind: "Rollout/v1", bundle: "pos", version: this.publish(1), sites: {}, waves: [] };
     this.push(first);
     // The small delays of an exact story then add up within one minute.
     const pushAt = (Math.floor(queue.now / MINUTE) + random.integer(10, 30)) * MINUTE + 5_000;

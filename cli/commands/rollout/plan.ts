@@ -4,10 +4,11 @@ import { Command } from "commander";
 import { type FleetExport, fleetExport } from "../../../shared/api/fleet-export.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import type { Rollout } from "../../../shared/documents/rollout.ts";
+import { type Rollout, writtenWaves } from "../../../shared/documents/rollout.ts";
 import { dnsLabel } from "../../../shared/documents/schema-types.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { formatExactDuration } from "../../../shared/format-duration.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { openRolloutFile, withLocation } from "../../../shared/repository/open-rollout-file.ts";
@@ -19,7 +20,7 @@ import { sitesToPlan } from "../../../shared/waves/exported-sites.ts";
 import { jobsOfDowngrades, sitesWithHigherVersion } from "../../../shared/waves/finished-jobs.ts";
 import { checkHubValues } from "../../../shared/waves/hub-values.ts";
 import type { Plan, Target } from "../../../shared/waves/plan.ts";
-import { planForecast, plannedTarget } from "../../../shared/waves/plan-forecast.ts";
+import { planForecast, plannedTarget, soonerSentences } from "../../../shared/waves/plan-forecast.ts";
 import { remoteSiteNotes } from "../../../shared/waves/remote-sites.ts";
 import { spreadWarnings } from "../../../shared/waves/stratify.ts";
 import { strictWaveWarnings } from "../../../shared/waves/strict-waves.ts";
@@ -52,7 +53,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
         ({ bundle, version }) => bundle === spec.bundle && version === spec.version,
       );
       const removes = published?.removes ?? ((await isRemovalInWorkTree(context.repo(), spec)) || undefined);
-      const members = sitesToPlan(fleet, basename(file, ".yaml"));
+      const members = sitesToPlan(fleet, basename(file, ".yaml"), spec.bundle);
       const target = plannedTarget(spec, fleet);
       let plan: Plan;
       try {
@@ -81,6 +82,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
         ...stepsOfPlan(target, basename(file, ".yaml"), sites, fleet),
         remote.lines,
         forecastSentence({ forecast }, now) ?? [],
+        soonerSentences(basename(file, ".yaml"), spec, plan),
         ...(await plannedChanges(context.repo(), spec, { ...fleet, sites }, hub)),
         ...jobsOfDowngrades(plan, members, target, fleet.versions).map(
           ({ job, sites: count }) => `the rollback does not undo Job ${job} (sites: ${count})`,
@@ -145,7 +147,7 @@ function planLines(
   removes: true | undefined,
 ): string[] {
   const count = waves.reduce((sum, { sites }) => sum + sites.length, 0);
-  const namedWaves = new Set(spec.waves.map(({ name }) => name));
+  const namedWaves = new Set(writtenWaves(spec).map(({ name }) => name));
   return [
     `${releaseName({ ...spec, removes })}: sites: ${count}, waves: ${waves.length}, left out: ${left.length}`,
     ...(isPublished
@@ -154,8 +156,10 @@ function planLines(
     ...(isPublished || Object.keys(spec.values).length === 0 ? [] : ["its values are not checked yet"]),
     ...(spec.lane === "emergency" ? ["first 2 people must approve: this is an emergency"] : []),
     ...(spec.prepare?.approveTakeover ? ["a person must approve each takeover that would change a site"] : []),
-    ...waves.flatMap(({ name, sites }) => {
-      const remark = namedWaves.has(name) ? "" : ", in no wave of the file";
+    ...waves.flatMap(({ name, sites, soakSeconds }) => {
+      const soak = soakSeconds === 0 ? "" : `, soak: ${formatExactDuration(soakSeconds)}`;
+      const unnamed = namedWaves.has(name) ? "" : ", in no wave of the file";
+      const remark = spec.waves === "auto" ? soak : unnamed;
       const approvals = approvalsAfter(spec, name);
       return [
         `wave ${name} (sites: ${sites.length}${remark}): ${listFirst(sites, MAX_SITES_SHOWN, sites.length, " ")}`,

@@ -153,6 +153,7 @@ export async function watchRollout(
   const end = performance.now() + (options.for ?? Number.POSITIVE_INFINITY);
   const began = performance.now();
   let reasonsUntil = began;
+  let advice: string | undefined;
   for (let printed = ""; ; ) {
     const run = await readRun();
     // A watch can last for days, and "tomorrow" must stay true.
@@ -160,6 +161,10 @@ export async function watchRollout(
     const shown = wantsData(options.output) ? JSON.stringify(run) : statusLine(run, now);
     if (shown !== printed) printStatus({ ...context, now }, run, options);
     printed = shown;
+    if (typeof run !== "string" && run.step === "soaking" && run.next !== advice && !wantsData(options.output)) {
+      advice = run.next;
+      context.print(advice ?? []);
+    }
     const code = typeof run === "string" ? IN_PROGRESS : exitCodeOf(run);
     context.setExitCode(code);
     const remaining = end - performance.now();

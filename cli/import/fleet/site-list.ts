@@ -60,15 +60,14 @@ export class SiteList {
     this.#clusterLabels = clusterLabels;
   }
 
-  siteOf(cluster: string): Pick<SiteRecord, "id" | "labels"> {
+  siteOf(cluster: string): string {
     const row = this.#rowOf(cluster);
-    const ring = row.get("label:ring");
-    return this.#records.get(cluster) ?? { id: row.get("site") ?? cluster, labels: ring ? { ring } : {} };
+    return this.#records.get(cluster)?.id ?? row.get("site") ?? cluster;
   }
 
   /** Replaces all that the list says about a bundle, except values that only people can fill in. */
   setBundle({ name, sites }: Pick<Draft, "name" | "sites">): void {
-    for (const cluster of sites.keys()) this.#rowOf(cluster).set("site", this.siteOf(cluster).id);
+    for (const cluster of sites.keys()) this.#rowOf(cluster).set("site", this.siteOf(cluster));
     for (const [cluster, row] of this.#rows) {
       const site = sites.get(cluster);
       const before = new Map(row);

@@ -84,7 +84,7 @@ export async function openPartialRemoval(
   };
 }
 
-const FIRST_SETTINGS = { exclusive: true, waves: [{ name: "canary", take: "5%" }], pace: { ramp: 2 } };
+const FIRST_SETTINGS = { exclusive: true, waves: "auto" };
 
 /** Sites refuse a removal that is older than the version that they run. */
 function isUpToDate(version: string, { versions, archived }: SignedHistory): boolean {

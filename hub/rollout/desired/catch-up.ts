@@ -170,7 +170,9 @@ export function judgeLateSites(run: Run, counts: SiteCounts): Run | null {
   const { over, minSample } = rulesOf(run).failure;
   const { failed, ended } = withoutExcused(counts.lateResults(), run);
   const { pause } = run.lateSites;
-  const isTooMany = exceeds(failed.length, over, Math.max(ended, minSample));
+  // If the last wave tolerates a failure, so do the sites that come after it.
+  const tolerated = Math.min(1, run.plan.waves.at(-1)?.toleratedFailures ?? 0);
+  const isTooMany = failed.length > tolerated && exceeds(failed.length, over, Math.max(ended, minSample));
   if (isTooMany === (pause !== null) || pause?.kind === "crashes") return null;
   const wave = run.plan.waves.at(-1)?.name as string;
   const verdict = { kind: "failures", wave, sites: allOf(failed), ended, over } as const;

@@ -20,14 +20,14 @@ export function waveGate(input: GateInput): ReturnType<Gate> {
   const { run, open, counts, facts, isBlocked } = input;
   const byDrive = driveReasons(run, open, counts, facts);
   if (byDrive !== null) return byDrive;
-  const { name: wave, success } = run.plan.waves[open] as PlannedWave;
+  const { name: wave, success, slowSites } = run.plan.waves[open] as PlannedWave;
   const sites = waveSites(open, counts);
   const healthy = sites.count(["succeeded"]);
   const failures = sites.count(FAILURES);
-  const { counted, reachable, quorum } = quorumOf(sites, run);
+  const { counted, reachable, quorum } = quorumOf(sites, run, slowSites);
+  const isLast = open > 0 && open === run.plan.waves.length - 1;
   if (reachable === 0) {
     // The last wave protects no further sites, so it may pass even if it has no sites left.
-    const isLast = open > 0 && open === run.plan.waves.length - 1;
     const leftOut = counts.count(open, NEVER_COUNTED);
     return isLast || isBlocked ? [] : [{ kind: "no-sites", wave, sites: NO_SITES, leftOut }];
   }
@@ -42,6 +42,8 @@ export function waveGate(input: GateInput): ReturnType<Gate> {
   const absent = notCounted(open, counts);
   const progress = { wave, sites: sites.sample(UNDECIDED), healthy, of, needed, absent };
   const lacking = failuresOf([...sites.broken, ...awaited]);
+  // A small planned wave has a low `success`, which must not complete the run while sites update.
+  const finishing = isLast && run.spec.waves === "auto" ? minCount("95%", of - failures - lacking.length) : 0;
   const reasons: Reason[] = [];
   // A conflict closes the gate as a failure does. A pause would take the assignment from the site,
   // which could then not go on by itself.
@@ -50,6 +52,7 @@ export function waveGate(input: GateInput): ReturnType<Gate> {
   else if (lacking.length > 0 && of - failures - lacking.length < needed)
     reasons.push({ kind: "too-few-healthy", ...progress, sites: sampleOf(lacking) });
   else if (of > 0 && healthy < needed) reasons.push({ kind: "updating", ...progress });
+  else if (healthy < finishing) reasons.push({ kind: "updating", ...progress, needed: finishing });
   else if (of > 0) {
     const soak = soakOfWave(input, { needed, quorum });
     const isSoaking = soak.shortestSeconds < soak.soakSeconds;
@@ -64,10 +67,17 @@ export function waveGate(input: GateInput): ReturnType<Gate> {
   return [...reasons, { kind: "quorum", wave, sites: absent.offline, counted, of: reachable, needed: quorum, absent }];
 }
 
-/** The quorum is a share of the `reachable` sites, which count now or may count later. */
-export function quorumOf(sites: WaveSites, { spec }: Run): { counted: number; reachable: number; quorum: number } {
+/**
+ * The quorum is a share of the `reachable` sites, which count now or may count later. The plan
+ * expects `slowSites` of them to be away.
+ */
+export function quorumOf(
+  sites: WaveSites,
+  { spec }: Run,
+  slowSites = 0,
+): { counted: number; reachable: number; quorum: number } {
   const available = sites.count(["succeeded", ...FAILURES, ...UNDECIDED]) + sites.broken.length;
-  const reachable = available + sites.count(UNAVAILABLE) + sites.excused.length;
+  const reachable = available + Math.max(0, sites.count(UNAVAILABLE) - slowSites) + sites.excused.length;
   // A retry outside the window must not let a wave pass without the sites that have failed.
   const counted = available + sites.awaitingRetry;
   return { counted, reachable, quorum: quorumSize(spec.quorum, reachable) };
@@ -89,9 +99,10 @@ function tooFewWitnesses(wave: string, sites: WaveSites): Reason {
  */
 export function failureGate({ run, open, counts }: GateInput): Reason[] {
   const { over, minSample } = run.spec.failure;
-  return run.plan.waves.slice(0, open + 1).flatMap(({ name: wave }, index): Reason[] => {
+  return run.plan.waves.slice(0, open + 1).flatMap(({ name: wave, toleratedFailures = 0 }, index): Reason[] => {
     const sites = waveSites(index, counts);
     const failures = sites.count(FAILURES);
+    if (failures <= toleratedFailures) return [];
     const ended = failures + sites.count(["succeeded"]);
     const undecided = sites.count(UNDECIDED) + sites.broken.filter(({ progress }) => progress.isRollingBack).length;
     if (ended < Math.min(minSample, ended + undecided) || !exceeds(failures, over, ended)) return [];

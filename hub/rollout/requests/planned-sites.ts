@@ -1,15 +1,16 @@
 import { AppError } from "../../../shared/errors.ts";
+import type { Cargo } from "../../../shared/waves/auto-waves.ts";
 import { createPlan } from "../../../shared/waves/create-plan.ts";
 import type { Plan, PlanSite } from "../../../shared/waves/plan.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { ownerOf } from "../desired/membership.ts";
 import { type BundleFacts, isExclusive, runOfFile } from "../facts/bundle-facts.ts";
-import { siteState } from "../facts/evidence.ts";
+import { holdOfBundle, holdReason, itemOf, siteState } from "../facts/evidence.ts";
 import type { Run } from "../model/run.ts";
 
 const DAY_MS = 86_400_000;
 
-type Order = Pick<Run, "rollout" | "spec" | "target"> & { seed: string };
+type Order = Pick<Run, "rollout" | "spec" | "target"> & { seed: string; cargo: Cargo };
 
 /**
  * Plans a run without the sites that it will not get, because a first wave of such sites could
@@ -22,22 +23,44 @@ export function planOwnSites(
   facts: BundleFacts,
   fleet: readonly FleetMember[],
 ): Plan {
-  const { spec, target, seed } = order;
+  const { spec, target, seed, cargo } = order;
   const earlier = [runOfFile(facts, order.rollout) ?? [], continued].flat();
-  const known = fleet.map((member) => ({ ...member, ...choiceOf(member, earlier, facts.now) }));
-  const whole = createPlan(spec, target, known, seed);
+  const known = fleet.map((member) => siteToPlan(member, earlier, facts));
+  const whole = createPlan(spec, target, known, seed, cargo);
   if (continued.length === 0 && !facts.current.some(isExclusive)) return whole;
   const own = known.map((member) => ({
     ...member,
     barred: member.barred ?? whyLeftOut(member, order, continued, facts),
   }));
   try {
-    return createPlan(spec, target, own, seed);
+    return createPlan(spec, target, own, seed, cargo);
   } catch (error) {
     // A wave has only such sites. The file is still valid, and the run shows who has the sites.
     if (error instanceof AppError) return whole;
     throw error;
   }
+}
+
+/** Adds what decides which wave the site belongs in. `earlier` are the rollout's last runs. */
+export function siteToPlan(member: FleetMember, earlier: readonly Run[], { bundle, now }: BundleFacts): FleetMember {
+  const { site, record } = member;
+  return {
+    ...member,
+    ...choiceOf(member, earlier, now),
+    isSlow: isSlow(member, now) || holdOfBundle(site, bundle) !== null,
+    isVisited: site.report?.imported,
+    isAbsent: site.presence !== "online",
+    lacksRecord: (itemOf(site, bundle)?.record ?? record) < record,
+  };
+}
+
+/** Returns true if the site is unlikely to start a version of any bundle soon. */
+export function isSlow(member: FleetMember, now: number): boolean {
+  const { site } = member;
+  if (site.heardAt === 0 || choiceOf(member, [], now).isLongSilent) return true;
+  // A ship that is in port now will soon be away for days again. A shop's closed day is shorter.
+  if (site.trouble?.ended.silence?.some(([, ms]) => ms >= 2 * DAY_MS)) return true;
+  return holdReason(site) !== null || site.report?.body.owner !== undefined;
 }
 
 /** Says what speaks for or against the site as a canary, given the rollout's last runs. */

@@ -1,3 +1,4 @@
+import { withPlannedPace } from "../../../shared/waves/auto-waves.ts";
 import { createPlan } from "../../../shared/waves/create-plan.ts";
 import { jobsOfDowngrades } from "../../../shared/waves/finished-jobs.ts";
 import type { Plan } from "../../../shared/waves/plan.ts";
@@ -25,7 +26,7 @@ import { isRevertInGit } from "./file-change.ts";
 import { withBrokenSitesKept } from "./keep-broken-sites.ts";
 import { withDoubts } from "./kept-doubts.ts";
 import { withKnownLosses } from "./known-losses.ts";
-import { planOwnSites } from "./planned-sites.ts";
+import { planOwnSites, siteToPlan } from "./planned-sites.ts";
 import { revertHints } from "./revert-target.ts";
 import { keptPauses, successionOf, withKeptSkips, withSuccession } from "./succession.ts";
 
@@ -55,9 +56,12 @@ export function startRun(
   const isUnfinished = last !== undefined && last.stage.kind !== "completed" && last.revert === undefined;
   // A new run with the same version continues the change that an unfinished run began.
   const continued = isUnfinished && versionKey(last.target) === version ? last : undefined;
-  const planned = planOwnSites({ ...order, seed }, succession.continued, facts, fleet);
-  const plan = withBrokenSitesKept(planned, isUnfinished ? last : undefined);
   const members = new Map(fleet.map((member) => [member.id, member]));
+  const had = continued === undefined ? sitesWith(past, facts, fleet) : continued.plan.had;
+  const repeats = continued === undefined ? repeatedFor(past, last, history, had, members) : repeatsFor(continued);
+  const cargo = repeats === "records" ? "records" : "version";
+  const planned = planOwnSites({ ...order, seed, cargo }, succession.continued, facts, fleet);
+  const plan = withBrokenSitesKept(planned, isUnfinished ? last : undefined);
   const isProven = (site: string) =>
     hasProved(past, siteState(members.get(site) as FleetMember, target.bundle), history);
   const isRenamedRollbackRun = succession.continued.length > 0 && succession.continued.every(isUnrevertedRollbackRun);
@@ -70,8 +74,6 @@ export function startRun(
     isRevert && (hasCompleted(past, history) || provenFrom === 0)
       ? { kind: "return", provenFrom, jobs: jobs(), confirmedIn: null }
       : { kind: "release" };
-  const had = continued === undefined ? sitesWith(past, facts, fleet) : continued.plan.had;
-  const repeats = continued === undefined ? repeatedFor(past, last, history, had, members) : repeatsFor(continued);
   const lifts = liftsStops
     ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id)
     : (continued?.lifts ?? []);
@@ -84,6 +86,7 @@ export function startRun(
   const run: Run = {
     ...order,
     ...UNTOUCHED,
+    spec: withPlannedPace(order.spec, plan),
     purpose: withRepeats(purpose, repeats),
     ...revertHints(past, repeats, facts),
     lifts,
@@ -108,26 +111,28 @@ export function startRun(
 
 /**
  * Creates a run that brings each site its newest site record with the version that the site runs.
- * It has the waves, windows and pace of the rollout's last run. Throws the errors of `createPlan`.
+ * It has the settings of the rollout's last run. Throws the errors of `createPlan`.
  */
 export function startRunOfRecords(
   last: Run,
   { who, reason }: { who: string; reason: string },
-  { history, bundle, now }: BundleFacts,
+  facts: BundleFacts,
   fleet: readonly FleetMember[],
 ): Run {
+  const { history, bundle, now } = facts;
   const { rollout, commit, inherits } = last;
   const { after: _after, prepare: _prepare, lane: _lane, ...spec } = last.spec;
   const target = history.rollouts.get(rollout)?.stables[0]?.target ?? last.target;
   // No site gets the target, so neither its scope nor a site's floor keeps a site out of the plan.
   const { scope: _scope, ...anywhere } = target;
-  const plan = createPlan(spec, { ...anywhere, pair: [Number.MAX_SAFE_INTEGER, 1] }, fleet, last.plan.seed);
+  const known = spec.waves === "auto" ? fleet.map((member) => siteToPlan(member, [], facts)) : fleet;
+  const plan = createPlan(spec, { ...anywhere, pair: [Number.MAX_SAFE_INTEGER, 1] }, known, last.plan.seed, "records");
   const had = fleet.map(({ id, site, record }) => [id, itemOf(site, bundle)?.record ?? record]);
   const run: Run = {
     id: nextRunId(rollout, last),
     rollout,
     commit,
-    spec,
+    spec: withPlannedPace(spec, plan),
     target,
     startedBy: who,
     reason,

@@ -1,4 +1,5 @@
 /** This part of the table of reasons has those for which a gate lets a run wait. */
+import { soonerAdvice } from "../../../shared/texts/forecast-text.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { isOrAre, sitesOf } from "../../../shared/texts/site-health.ts";
 import { formatProgress } from "../../../shared/texts/time-text.ts";
@@ -88,6 +89,8 @@ export const WAIT_REASONS = {
       `Wave "${reason.wave}" has soaked for ${formatProgress(reason.shortestSeconds, reason.soakSeconds)}`,
       ...waveProgress(reason, "", details),
     ],
+    remedy: ({ wave }, { rollout, spec }) =>
+      spec.waves === "auto" && wave !== null ? soonerAdvice(rollout, wave) : null,
     limited: (reason, own) => {
       const progress = limitProgress(reason, own);
       return progress && { ...progress, shortestSeconds: reason.shortestSeconds, soakSeconds: reason.soakSeconds };

@@ -1,11 +1,11 @@
 import { type FleetExport } from "../../../shared/api/fleet-export.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import type { Site } from "../../fleet/site.ts";
+import type { FleetMember, Site } from "../../fleet/site.ts";
 import { runsForSteps } from "../../rollout/desired/steps.ts";
 import { holdReason } from "../../rollout/facts/evidence.ts";
 import { historyOf, selectorOf } from "../../rollout/facts/history.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
-import { choiceOf } from "../../rollout/requests/planned-sites.ts";
+import { choiceOf, isSlow } from "../../rollout/requests/planned-sites.ts";
 import { completions, healthySince } from "../runs/run-forecast.ts";
 import { allRuns, type Snapshot } from "../snapshot.ts";
 import { fleetPauseView } from "./fleet-pause.ts";
@@ -96,8 +96,15 @@ export function exportChoice({ members, runs, now }: Snapshot): NonNullable<Flee
   );
   return {
     longSilent: members.flatMap((member) => (choiceOf(member, [], now).isLongSilent ? member.id : [])),
+    slow: members.flatMap((member) => slowEntries(member, now)),
     unfinished,
   };
+}
+
+function slowEntries(member: FleetMember, now: number): { site: string; bundle?: string }[] {
+  if (isSlow(member, now)) return [{ site: member.id }];
+  const { suspended = [] } = member.site.report?.body ?? {};
+  return suspended.map(({ bundle }) => (bundle === undefined ? { site: member.id } : { site: member.id, bundle }));
 }
 
 export function exportUpgrades(snapshot: Snapshot): NonNullable<FleetExport["upgrades"]> {

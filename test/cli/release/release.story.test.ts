@@ -62,8 +62,7 @@ test("manifests alone get a delegation, a bundle.yaml and a rollout file", async
   const [first] = await fleet.ok("release", "signage", ...ADA);
   expect(first).toBe("sign root 2: signage is signed by 1 of ada, bob; namespaces signage; kinds *");
   expect(fleet.newest("signage")).toMatchObject({ version: "0.1.0", health: { holdFor: "30s" } });
-  expect(fleet.pushed("main", "rollouts/signage.yaml")).toContain("{ name: canary, take: 5%");
-  expect(fleet.pushed("main", "rollouts/signage.yaml")).toMatch(/^crashes: pause /m);
+  expect(fleet.pushed("main", "rollouts/signage.yaml")).toMatch(/^waves: auto /m);
   expect(fleet.git("status", "--short")).toBe("");
   // The draft gives the same delegations again, and keeps its comment.
   await fleet.ok("root", "rotate", "--from", "root.yaml");
@@ -73,23 +72,19 @@ test("manifests alone get a delegation, a bundle.yaml and a rollout file", async
   expect(await fleet.ok("release", "signage")).toEqual(["signage@0.1.0: nothing is new"]);
 });
 
-test("a release that writes a rollout file for ten sites warns once of its short soak", async () => {
+test("a release says how long the planned waves soak, and how to go faster", async () => {
   const fleet = await releaseFleet();
-  const warnings = async (...args: string[]) => {
-    const { code, err } = await fleet.skerry("release", "pos", ...args);
-    expect(code).toBe(0);
-    return err.filter((line) => line.includes("soak"));
-  };
-  await addSites(fleet, Object.fromEntries(Array.from({ length: 9 }, (_, index) => [`s-${index}`, "ring: lab"])));
-  expect(await warnings("--dry-run")).toEqual([]);
+  const about = async (...args: string[]) =>
+    (await fleet.ok("release", "pos", ...args)).filter((line) => line.includes("soak")).join("\n");
+  await addSites(fleet, { "s-0": "ring: shop" });
+  expect(await about("--dry-run")).toBe("");
 
-  await addSites(fleet, { "s-9": "ring: lab" });
-  const page = readFileSync(join(import.meta.dirname, "../../../docs/operate/safe-release.md"), "utf8");
-  expect(await warnings(...ADA)).toEqual([/^warning: .* all 10 sites.*$/m.exec(page)?.[0]]);
-  expect(fleet.pushed("main", ROLLOUT)).toContain("soak: 10m");
+  await addSites(fleet, { "s-1": "ring: shop" });
+  expect(await about("--dry-run")).toMatch(/2 sites.* 1 h\b.*`skerry rollout promote pos --wave first --reason TEXT`/s);
 
-  await scale(fleet, 3);
-  expect(await warnings("--dry-run")).toEqual([]);
+  await addSites(fleet, Object.fromEntries(Array.from({ length: 8 }, (_, index) => [`t-${index}`, "ring: shop"])));
+  expect(await about(...ADA)).toMatch(/10 sites.* 50 h\b/);
+  expect(fleet.pushed("main", ROLLOUT)).toMatch(/^waves: auto /m);
 });
 
 test("a release after a new epoch says why it signs the same content again @long", async () => {

@@ -133,7 +133,7 @@ test("the Secrets of the manual need no bundle.yaml: the first release declares 
 test("a new value names each site once, with the rollout that selects it", async () => {
   const { fleet, ada } = await secretFleet();
   for (const region of ["north", "south", "west"]) {
-    const rollout = `kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: { region: ${region} }\n`;
+    const rollout = `kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: { region: ${region} }\nwaves: []\n`;
     await fleet.write(`rollouts/pos-${region}.yaml`, rollout);
   }
   fleet.commit("regions");

@@ -5,7 +5,7 @@ import { BY_ADA } from "../views/shop-lab.ts";
 import { ALL, CANARIES, CrashLab, IN_WAVES, PAUSING, SHOPS } from "./crash-lab.ts";
 
 /** The canaries have crashed twice with 1.1.0, in the run pos-2. */
-async function crashingCanaries(settings: object = PAUSING): Promise<CrashLab> {
+async function crashingCanaries(settings: object = IN_WAVES): Promise<CrashLab> {
   const lab = await CrashLab.counting();
   await lab.release("1.1.0", settings);
   await lab.crash(CANARIES);
@@ -31,8 +31,8 @@ test("the advice of a paused run brings the sites back, and ends the entry", asy
   expect(lab.attention()).toEqual([]);
 });
 
-test("a file without the key only warns", async () => {
-  const lab = await crashingCanaries(IN_WAVES);
+test("a file with `crashes: warn` only warns", async () => {
+  const lab = await crashingCanaries({ ...IN_WAVES, crashes: "warn" });
   expect(lab.verdicts()).toEqual(["1.1.0 blamed"]);
   await lab.hours(8);
   expect(lab.sitesWith("1.1.0")).toEqual(ALL);

@@ -17,7 +17,7 @@ test("one decision reaches more sites than the hub signs for at once", async () 
   await lab.start();
   const sites = [...lab.sites.values()];
   await Promise.all(sites.map((site) => site.report()));
-  lab.deploy("kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\n");
+  lab.deploy("kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\nwaves: []\n");
   await waitFor(() => {
     lab.clock.advance(1_000);
     expect(sites.filter((site) => site.version("pos") === "1.0.0").length).toBe(256);
@@ -53,7 +53,7 @@ test("a busy hub decides about a success within a second, and about a failure at
   const sites = [...lab.sites.values()];
   await Promise.all(sites.map((site) => site.report()));
   lab.site("s-2").sick.add("1.0.0");
-  lab.deploy("kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\n");
+  lab.deploy("kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\nwaves: []\n");
   await waitFor(() => {
     lab.clock.advance(1_000);
     expect(sites.every((site) => site.version("pos") === "1.0.0")).toBe(true);

@@ -17,7 +17,7 @@ test("a pause takes back the assignments that have not left, and a resume sends 
       if (site.version("pos") !== undefined) begun.add(site.id);
       return network;
     };
-    lab.deploy("kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\n");
+    lab.deploy("kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\nwaves: []\n");
     lab.clock.advance(5_000);
     for (let turn = 0; begun.size < ON_THE_WAY && turn < 1_000; turn += 1) await lab.settle();
     await lab.hub.act({ run: "pos-1", verb: "pause", who: "ada", reason: "wait" });
@@ -40,7 +40,7 @@ test("a site whose report is on its way keeps the version that it has begun", as
     lab.publish(1);
     await lab.start();
     await lab.pass(2);
-    lab.deploy("kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\n");
+    lab.deploy("kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\nwaves: []\n");
     const site = lab.site("s-1");
     for (let second = 0; second < 100 && site.version("pos") === undefined; second += 1) {
       lab.clock.advance(1_000);

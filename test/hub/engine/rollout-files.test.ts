@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { changeOf } from "../../../hub/engine/rollout-changes.ts";
 import { allRuns } from "../../../hub/views/snapshot.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
@@ -99,6 +100,20 @@ test("the same content starts nothing twice: not after a restart, with another c
   lab.deploy(rollout("1.0.0"));
   await lab.pass(6);
   expect(phases()).toEqual(["pos-1 completed"]);
+});
+
+test.each([
+  ["today's defaults", {}],
+  ["the defaults of 0.12.0", { waves: [], crashes: undefined, pace: undefined }],
+])("a deleted file that comes back starts no run, if its last run has %s", async (_, stored) => {
+  lab.deploy("kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\n");
+  await lab.pass(6);
+  const { rolloutFiles, rollouts, bundles } = lab.hub.read();
+  const { run } = lab.run("pos-1");
+  const last = { ...run, spec: Object.assign({}, run.spec, stored) };
+  const seen = { ...rollouts[0]!, sha256: null };
+  const context = { bundles, mainCommits: [], seen, last, isRenamedBack: false, people: [] };
+  expect(changeOf("pos", rolloutFiles!.get("pos")!, context).kind).toBe("restored");
 });
 
 test("a changed file plans a new run and supersedes the older one", async () => {

@@ -52,7 +52,8 @@ export class MirrorLab extends HubLab {
   }
 
   name(number: number, rules = ""): void {
-    this.deploy(`kind: Rollout/v1\nbundle: pos\nversion: ${number}.0.0\nsites: {}\n${rules}`);
+    const waves = rules.includes("waves:") ? "" : "waves: []\n";
+    this.deploy(`kind: Rollout/v1\nbundle: pos\nversion: ${number}.0.0\nsites: {}\n${waves}${rules}`);
   }
 
   upload(image: TestImage): void {

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { withRolloutDefaults } from "../../../shared/documents/rollout.ts";
 import { allowedVerbs, isVerbAllowed, RUN_PHASES } from "../../../shared/run-verbs.ts";
 import { specOf } from "./samples.ts";
 
@@ -13,9 +14,16 @@ it("a rollout file has these defaults", () => {
     quorum: "50%",
     // oxlint-disable-next-line unicorn/no-thenable -- the file's own key
     failure: { over: "0%", minSample: 1, then: "pause" },
+    crashes: "pause",
     site: { deadline: "30m", offlineAfter: "5m", reportEvery: "60s" },
     late: "next",
   });
+});
+
+it("a file without waves gets planned ones, which tolerate some failures", () => {
+  const spec = withRolloutDefaults({ kind: "Rollout/v1", bundle: "pos", version: "1.2.0", sites: {} });
+  expect(spec).toEqual(specOf({ waves: "auto" }));
+  expect(spec).toMatchObject({ waves: "auto", failure: { over: "10%", minSample: 5 }, crashes: "pause" });
 });
 
 it("each phase allows these verbs", () => {

@@ -35,8 +35,9 @@ export function digestOf(number: number): string {
   return sha256Hex(new TextEncoder().encode(`version ${number}`));
 }
 
+/** Unless `more` has waves, all sites update at once. */
 export function specOf(more: object = {}): Rollout {
-  const file = { kind: "Rollout/v1", bundle: "pos", version: "1.2.0", sites: {}, ...more };
+  const file = { kind: "Rollout/v1", bundle: "pos", version: "1.2.0", sites: {}, waves: [], ...more };
   return withRolloutDefaults(validate(rolloutFile, file, "rollouts/pos.yaml"));
 }
 

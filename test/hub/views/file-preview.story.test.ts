@@ -8,7 +8,9 @@ import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";
 const CLOSED = { windows: [{ cron: "0 0 29 2 *", for: "1m", zone: "UTC" }] };
 
 function draftOf(version: string, settings: object = {}) {
-  const bytes = Buffer.from(JSON.stringify({ kind: "Rollout/v1", bundle: "pos", version, sites: {}, ...settings }));
+  const bytes = Buffer.from(
+    JSON.stringify({ kind: "Rollout/v1", bundle: "pos", version, sites: {}, waves: [], ...settings }),
+  );
   return { name: "pos", sha256: sha256Hex(bytes), ...openRolloutFile(bytes, "rollouts/pos.yaml") };
 }
 

@@ -45,7 +45,7 @@ export class ShopLab extends HubLab {
     const site = { deadline: "60s", offlineAfter: "5s", reportEvery: "5s" };
     const files = Object.entries(rollouts).map(([name, settings]) => [
       `rollouts/${name}.yaml`,
-      JSON.stringify({ kind: "Rollout/v1", bundle: "pos", sites: {}, site, ...settings }),
+      JSON.stringify({ kind: "Rollout/v1", bundle: "pos", sites: {}, waves: [], site, ...settings }),
     ]);
     this.repository.commit("main", Object.fromEntries(files), "deploy");
     await this.pass(15);

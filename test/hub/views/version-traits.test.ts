@@ -14,7 +14,7 @@ afterEach(() => lab.end());
 
 async function deploy(version: string): Promise<void> {
   const site = "{ deadline: 60s, offlineAfter: 10s, reportEvery: 5s }";
-  lab.deploy(`kind: Rollout/v1\nbundle: pos\nversion: ${version}\nsites: {}\nsite: ${site}\n`);
+  lab.deploy(`kind: Rollout/v1\nbundle: pos\nversion: ${version}\nsites: {}\nwaves: []\nsite: ${site}\n`);
   await lab.pass(30);
 }
 

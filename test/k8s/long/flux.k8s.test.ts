@@ -111,7 +111,7 @@ test("the takeover changes nothing, and leaves alone the application that would 
   const output = await fleet.run("skerry import ../gitops");
   expect(output).toContain("till: 4 objects, the same as with Flux. No Pod restarts.");
   await sh(`flux suspend kustomization flux-system; flux suspend kustomization --all
-    sed -i /^windows/d ${fleet.clone}/rollouts/*.yaml`);
+    sed -i 's/^waves: auto/waves: []/' ${fleet.clone}/rollouts/*.yaml`);
   for (const line of output.match(/(?<=^ {2})skerry .*/gm) ?? []) await fleet.run(line);
   for (const name of ["till", ...Object.keys(FLUX_CASES)]) {
     const status = FLUX_CASES[name]?.imported === undefined ? /Completed/ : /waits for an approval.*"NOK" -> /s;

@@ -57,7 +57,7 @@ test("after the printed commands, each store has its own values and applications
   expect(output).toBe(blockOf("start/import.md", "Found 2 clusters"));
   expect((await sh(`cat ${fleet.clone}/.skerry/import.d/sites.csv`)).stdout).toBe(blockOf("start/import.md", "site,"));
   // The test waits neither for the night nor for the first site.
-  await sh(`sed -i '/^windows/d; /name: lab/d' ${fleet.clone}/rollouts/*.yaml`);
+  await sh(`sed -i 's/^waves: auto/waves: []/' ${fleet.clone}/rollouts/*.yaml`);
   const [create = "", ...others] = output.match(/(?<=^ {2})skerry .*/gm) ?? [];
   await waitFor(() => fleet.run(create), SLOWLY);
   for (const [index, cluster] of clusters.entries()) {

@@ -121,7 +121,7 @@ async function startTakeover(sites: 1 | 2, liveTag = "1") {
   const output = await fleet.run("skerry import ../gitops --public DOMAIN");
   expect(output).toBe(blockOf("start/import.md", "Imported:"));
   // The test does not wait for the night.
-  await sh(`sed -i /^windows/d ${fleet.clone}/rollouts/pos.yaml`);
+  await sh(`sed -i 's/^waves: auto/waves: []/' ${fleet.clone}/rollouts/pos.yaml`);
   for (const line of output.match(/(?<=^ {2})skerry .*/gm) ?? []) await fleet.run(line);
   const owned = () => atEachSite("kubectl get deployments,secrets -n shop -l skerry.dev/bundle=pos -o name");
   return { run: fleet.run, config: fleet.config, atEachSite, before, running, owned };

@@ -106,7 +106,13 @@ export class RetailerRepository {
     });
     for (const { bundle, version, rollouts } of releases) {
       for (const [name, settings] of Object.entries(rollouts))
-        this.#main[`rollouts/${name}.yaml`] = stringify({ kind: "Rollout/v1", bundle, version, ...settings });
+        this.#main[`rollouts/${name}.yaml`] = stringify({
+          kind: "Rollout/v1",
+          bundle,
+          version,
+          waves: [],
+          ...settings,
+        });
     }
     commitFiles(this.#bare, "main", this.#main, "Roll out the new versions");
   }

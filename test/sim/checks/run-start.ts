@@ -1,3 +1,4 @@
+import { writtenWaves } from "../../../shared/documents/rollout.ts";
 import { durationMs, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { type Facts, mayHaveLeft, type ObservedRun, provenFrom } from "./facts.ts";
 
@@ -77,7 +78,7 @@ function checkApprovals(checker: Facts, before: ObservedRun | undefined, run: Ob
   const { id, plan, spec, startedBy } = run;
   for (let opens = opened(before) + 1; opens <= opened(run); opens += 1) {
     if (opens > 0 && opens >= provenFrom(run)) continue;
-    const passed = spec.waves.find(({ name }) => name === plan.waves[opens - 1]?.name);
+    const passed = writtenWaves(spec).find(({ name }) => name === plan.waves[opens - 1]?.name);
     const needed = opens === 0 ? (spec.lane === "emergency" ? 2 : 0) : (passed?.approve ?? 0);
     const said = [...(checker.asks.approvals.get(`${id} ${opens}`) ?? [])].filter((who) => who !== startedBy);
     if (said.length >= needed) continue;

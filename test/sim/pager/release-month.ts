@@ -94,7 +94,14 @@ function release(lab: LabShops, version: string): void {
 function deploy(lab: LabShops, ofPos: object): void {
   const files = BUNDLES.map(bundleName).map((bundle) => [
     `rollouts/${bundle}.yaml`,
-    JSON.stringify({ kind: "Rollout/v1", bundle, version: "1.0.0", sites: {}, ...(bundle === "pos" && ofPos) }),
+    JSON.stringify({
+      kind: "Rollout/v1",
+      bundle,
+      version: "1.0.0",
+      sites: {},
+      waves: [],
+      ...(bundle === "pos" && ofPos),
+    }),
   ]);
   lab.repository.commit("main", Object.fromEntries(files), "deploy");
 }

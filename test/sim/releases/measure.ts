@@ -1,7 +1,7 @@
 /** Measures both sides of the gates: good releases that need a person, and what bad ones reach. */
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { plannedSoaks } from "../../../shared/waves/auto-waves.ts";
 import { Release, type Result, type Scene } from "./release.ts";
 import { FILES } from "./rollout-files.ts";
 import { SITUATIONS, type Situation } from "./situations.ts";
@@ -19,26 +19,28 @@ export interface Options {
   worlds?: string | undefined;
 }
 
-/** The manual states these goals for the recommended file. All but `hurt` are shares. */
+/** The manual states these goals for the generated files. All but `hurt` are shares. */
 const GOALS: Readonly<Record<string, Partial<Record<"needPerson" | "late" | "reachAll" | "hurt", number>>>> = {
   "300": { needPerson: 0.02, late: 0.1, reachAll: 0.04, hurt: 9 },
-  "40": { needPerson: 0.02, hurt: 5.5 },
+  "100": { needPerson: 0.02, reachAll: 0.08, hurt: 7.5 },
+  "40": { needPerson: 0.03, reachAll: 0.25, hurt: 6 },
 };
 
 type Print = (line: string) => void;
 
 /** Prints each release that goes wrong, and the totals. Returns whether the goals are met. */
 export async function measure(options: Options, print: Print): Promise<boolean> {
-  const { sites = "300", seed: first = "1", file = "recommended", situation = "plain" } = options;
+  const { sites = "300", seed: first = "1", file = "generated", situation = "plain" } = options;
   const worlds: Worlds = options.worlds ? await import(pathToFileURL(resolve(options.worlds)).href) : OWN_WORLDS;
   const common = {
     bundles: worlds.BUNDLES,
-    file: FILES[keyOf(FILES, file)](Number(sites)),
+    file: FILES[keyOf(FILES, file)],
     situation: SITUATIONS[keyOf(SITUATIONS, situation)] as Situation,
   };
   function* scenes(count: string | undefined, isBad: boolean): Generator<Scene> {
     for (let seed = Number(first); seed < Number(first) + Number(count ?? 0); seed += 1) {
-      const world = worlds.drawWorld(seed, Number(sites));
+      const drawn = worlds.drawWorld(seed, Number(sites));
+      const world = common.situation.world?.(drawn, seed) ?? drawn;
       yield { ...common, seed, world, fault: isBad ? worlds.drawFault(seed, world) : undefined };
     }
   }
@@ -46,7 +48,7 @@ export async function measure(options: Options, print: Print): Promise<boolean> 
     ...measureGood(scenes(options.releases, false), print),
     ...measureBad(scenes(options["bad-releases"], true), print),
   };
-  const goals = file === "recommended" && situation === "plain" ? GOALS[sites] : undefined;
+  const goals = situation === "plain" ? GOALS[sites] : undefined;
   return Object.entries(goals ?? {}).every(([name, goal]) => (figures[name] ?? 0) <= goal);
 }
 
@@ -73,8 +75,7 @@ function undisturbedMs({ world, ...scene }: Scene): number {
   const situation = { watchedMs: DAY, ...(scene.situation.file && { file: scene.situation.file }) };
   if (situation.file !== undefined)
     return new Release({ ...scene, world: { ...world, sites }, situation }).play().lastWaveMs;
-  const { waves = [] } = scene.file as { waves?: { soak?: string }[] };
-  return waves.slice(0, -1).reduce((sum, { soak = "0" }) => sum + durationMs(soak), 0);
+  return plannedSoaks(world.sites.length).reduce((sum, seconds) => sum + 1000 * seconds, 0);
 }
 
 function measureBad(scenes: Iterable<Scene>, print: Print): Record<string, number> {

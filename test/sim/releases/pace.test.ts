@@ -1,32 +1,24 @@
-import { readFileSync } from "node:fs";
-import { load } from "js-yaml";
 import { expect, test } from "vitest";
-import { firstRolloutYaml } from "../../../cli/release/first-files.ts";
 import { ModelFleet } from "./model-fleet.ts";
-
-const GUIDE = readFileSync(new URL("../../../docs/operate/safe-release.md", import.meta.url), "utf8");
-const FILES = {
-  recommended: (/```yaml\n(.*?)```/s.exec(GUIDE)?.[1] ?? "").replaceAll(/soak: \w+/g, "soak: 1m"),
-  generated: firstRolloutYaml("pos", "1.0.0", { sites: 200 }),
-};
+import { FILES } from "./rollout-files.ts";
 
 test.each(Object.entries(FILES))(
   "with the %s file, a fault of half the last wave hits at most a tenth of the fleet",
-  (_, text) => {
+  (_, file) => {
     const labels = Array.from({ length: 200 }, (_site, index) => ({
       ring: index < 3 ? "lab" : "shop",
       region: "north",
     }));
     const fleet = new ModelFleet(labels, { holdForMs: 60_000, deadlineMs: 600_000 });
     const playUntil = (phase: string): void => {
-      for (let minutes = 0; minutes < 120 && fleet.hub.run("pos").phase.kind !== phase; minutes += 1)
-        fleet.tick(60_000);
+      for (let turns = 0; turns < 200 && fleet.hub.run("pos").phase.kind !== phase; turns += 1) {
+        const now = fleet.hub.run("pos").phase;
+        fleet.tick(now.kind === "rolling" && now.step === "soaking" ? 6 * 3_600_000 : 60_000);
+      }
       expect(fleet.hub.run("pos").phase.kind).toBe(phase);
     };
     fleet.release("pos", { pos: {} });
     playUntil("completed");
-    // These sites make no dry runs.
-    const { prepare: _prepare, ...file } = load(text) as Record<string, unknown>;
     const bad = fleet.release("pos", { pos: file });
     const frail = new Set(
       fleet.hub

@@ -1,20 +1,9 @@
-import { readFileSync } from "node:fs";
 import { load } from "js-yaml";
+import { rolloutYaml } from "../../../cli/import/convert/rollout.ts";
 import { firstRolloutYaml } from "../../../cli/release/first-files.ts";
 
-const GUIDE = new URL("../../../docs/operate/safe-release.md", import.meta.url);
-
-/**
- * Returns the rollout file of the guide, or the one that `skerry release` writes, for so many
- * sites.
- */
+/** These are the rollout files that `skerry release` and `skerry import` write. */
 export const FILES = {
-  recommended: (sites: number): object => {
-    const text = /```yaml\n(.*?)```/s.exec(readFileSync(GUIDE, "utf8"))?.[1] ?? "";
-    // The guide says what to do if the first waves already have a quarter of the fleet.
-    const file = load(sites < 20 ? text.replace("upTo:", "take:") : text) as object;
-    // The guide says to let 2 % of a larger fleet update at once.
-    return sites > 500 ? { ...file, pace: { concurrent: Math.ceil(sites / 50) } } : file;
-  },
-  generated: (sites: number): object => load(firstRolloutYaml("pos", "1.0.0", { sites })) as object,
+  generated: load(firstRolloutYaml("pos", "1.0.0")) as object,
+  imported: load(rolloutYaml("pos", {}, undefined)) as object,
 };

@@ -1,4 +1,4 @@
-/** Plays single scenes in a calm world, with the recommended file. The sites say what they run. */
+/** Plays single scenes in a calm world, with the generated file. The sites say what they run. */
 import { expect, test } from "vitest";
 import { Release, type Result } from "./release.ts";
 import { FILES } from "./rollout-files.ts";
@@ -8,8 +8,8 @@ import { drawFault, drawWorld } from "./worlds.ts";
 
 const SITES = 40;
 const RELEASE_AT = 10 * HOUR;
-/** The recommended file soaks for this long before its last wave. */
-const SOAKS = 52 * HOUR;
+/** The generated file soaks for this long before its last wave. */
+const SOAKS = 50 * HOUR;
 
 function play(situation: Situation, fault?: Fault): Result {
   const sites = Array.from({ length: SITES }, (_, index) => ({
@@ -25,7 +25,7 @@ function play(situation: Situation, fault?: Fault): Result {
     world,
     fault,
     bundles: ["pos", "menu"],
-    file: FILES.recommended(SITES),
+    file: FILES.generated,
     situation,
   }).play();
 }
@@ -52,11 +52,11 @@ test("another team's later bad release does not delay a good one", () => {
 });
 
 test("its earlier release holds both runs, but pauses only its own", () => {
-  expect(play(badMenu(-15 * MIN)).heldBy).toBe("suspect (harm) in lab");
+  expect(play(badMenu(-15 * MIN)).heldBy).toBe("suspect (harm) in first");
 });
 
 test("a version that harms another bundle pauses its run", () => {
-  expect(play({}, everywhere("menu"))).toMatchObject({ heldBy: "harmed in lab", hurt: 3 });
+  expect(play({}, everywhere("menu"))).toMatchObject({ heldBy: "harmed in first", hurt: 3 });
 });
 
 test("patches of the lab delay a good release by one soak of the lab at most", () => {

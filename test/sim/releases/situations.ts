@@ -1,6 +1,7 @@
 /** A situation is what else goes on while a version is released. */
+import { Random } from "../random.ts";
 import type { Release } from "./release.ts";
-import { DAY, HOUR, MIN, STEP } from "./world.ts";
+import { DAY, type Episode, HOUR, MIN, STEP, type World, type WorldSite } from "./world.ts";
 
 export interface Situation {
   /** These settings are added to the rollout file. */
@@ -13,6 +14,8 @@ export interface Situation {
   watchedMs?: number;
   /** The first releases come this long before the measured one. */
   leadMs?: number;
+  /** Returns the world with further trouble. */
+  world?(drawn: World, seed: number): World;
   /** Plans what happens, before the first tick. */
   plan?(release: Release): void;
 }
@@ -30,7 +33,41 @@ export const SITUATIONS = {
   reboots: { plan: rebootInUpdates },
   "hub-down": { plan: stopHubForAnHour },
   "new-hub": { watchedMs: HOUR },
+  ships: { world: withShipsAndDrives, plan: importReportsOfDrives },
 } satisfies Record<string, Situation>;
+
+function isShip({ index, isLab }: WorldSite): boolean {
+  return !isLab && index % 6 === 2;
+}
+
+function usesDrives({ index, isLab }: WorldSite): boolean {
+  return !isLab && index % 6 === 5;
+}
+
+/** A sixth of the sites never connect, and a sixth only for some hours after each voyage. */
+function withShipsAndDrives(drawn: World, seed: number): World {
+  const random = new Random(seed);
+  const sites = drawn.sites.map((site): WorldSite => {
+    if (usesDrives(site)) return { ...site, link: [[-99 * DAY, 99 * DAY]] };
+    if (!isShip(site)) return site;
+    const voyages: Episode[] = [];
+    for (let time = -20 * DAY; time < 14 * DAY; time += random.integer(4, 24) * HOUR) {
+      const returnsAt = time + random.integer(24, 8 * 24) * HOUR;
+      voyages.push([time, returnsAt]);
+      time = returnsAt;
+    }
+    return { ...site, link: [...site.link, ...voyages] };
+  });
+  return { ...drawn, sites };
+}
+
+function importReportsOfDrives({ fleet: { places, model } }: Release): void {
+  for (const { id, shop } of places) {
+    const { report } = model.hub.member(id).site;
+    if (usesDrives(shop.site) && report !== null)
+      model.hub.changeSite(id, {}, { report: { ...report, imported: true } });
+  }
+}
 
 /** One in ten of these versions breaks its own bundle, and its team releases a fix within a day. */
 function releaseOtherBundlesWeekly(release: Release): void {

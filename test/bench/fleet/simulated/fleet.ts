@@ -101,7 +101,11 @@ export class SimulatedFleet {
   release(bundle: string, seq: number): void {
     const [version, digest] = [`1.${seq}.0`, sha256Hex(Buffer.from(`${bundle} ${seq}`))];
     this.#repository.publish({ bundle, version, digest, pair: [1, seq], floor: [1, 1] } as never);
-    this.#repository.commit(bundle, `kind: Rollout/v1\nbundle: ${bundle}\nversion: ${version}\nsites: {}\n`, "ada");
+    this.#repository.commit(
+      bundle,
+      `kind: Rollout/v1\nbundle: ${bundle}\nversion: ${version}\nsites: {}\nwaves: []\n`,
+      "ada",
+    );
   }
 
   isCompleted(run: string): boolean {
