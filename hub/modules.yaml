@@ -65,6 +65,7 @@ preview:
 
 # Start a run, evaluate its sites, open its waves.
 rollout:
+  - desired/membership.ts
   - desired/revert-destination.ts
   - desired/steps.ts
   - desired/versions-for-drive.ts
@@ -94,8 +95,10 @@ rollout:
   - requests/preview-bundle-revert.ts
   - requests/record-revert.ts
   - requests/revert-bundle.ts
+  - requests/revert-target.ts
   - requests/site-requests.ts
   - requests/start-run.ts
+  - requests/succession.ts
   - requests/takeover.ts
   - requests/upgrade-waits.ts
   - requests/verb-rules.ts
@@ -143,10 +146,12 @@ people:
   - token-owner.ts
 
 # The hub's database in SQLite or PostgreSQL, and the lease that lets only one hub write.
+# `migrations/` brings the data of earlier releases into today's form, once.
 store:
   - alert-state.ts
   - folder-roster.ts
   - leader-lease.ts
+  - migrations/first-start/finish-upgrade.ts
   - move-store.ts
   - newest-backup.ts
   - notice.ts

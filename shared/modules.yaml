@@ -72,9 +72,11 @@ output:
 database:
   - copy-database.ts
   - file-lock.ts
+  - migrations.ts
   - open-database.ts
   - rows.ts
   - sqlite.ts
+  - statements.ts
 
 # Read YAML, with the line of each error.
 yaml:

@@ -93,7 +93,6 @@ describe("a violation", () => {
     ["in shared", "shared/api/file.ts", 'import { ago } from "../texts/labels.ts";\n'],
     ["in hub/rollout", "hub/rollout/facts/file.ts", 'import { begin } from "../gates/pass-gates.ts";\n'],
     ["in a converter", "hub/old-releases/old-agents.ts", 'import { step } from "../rollout/step.ts";\n'],
-    ["of a converter", "hub/rollout/step.ts", 'import { runToRow } from "../old-releases/run-row.ts";\n'],
     ["a converter that has no place yet", "hub/old-releases/file.ts", "export const a = 1;\n"],
     ["a file outside of the modules", "agent/file.ts", "export const a = 1;\n"],
     ["a module that has no place yet", "agent/new-module/file.ts", "export const a = 1;\n"],

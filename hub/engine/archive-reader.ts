@@ -1,4 +1,3 @@
-import { withSummary } from "../old-releases/stores/earlier-releases.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { runFromStore } from "../rollout/model/stored-run.ts";
@@ -49,7 +48,7 @@ export class ArchiveReader {
   async #read(archived: ArchivedRun): Promise<RunSnapshot | null> {
     const stored = await this.#store.run(archived.id);
     if (stored === null) return null;
-    const run = runFromStore(withSummary(stored, archived));
+    const run = runFromStore(stored);
     return { run, status: finalStatus(archived), heldBy: [], openWave: null, verbs: [] };
   }
 

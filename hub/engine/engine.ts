@@ -521,12 +521,11 @@ export class Engine implements HubPort, BusEvents {
     }
   }
 
-  /** The run's rows are written again, because an earlier release may have stored them. */
   private async unarchive(archived: ArchivedRun): Promise<void> {
     const { state } = this;
     const run = await this.archiveReader.take(archived);
     if (run === undefined) return;
-    await this.commit("decide", { runs: state.runRows([run]), unarchived: [run.id] }, () => state.unarchive(run));
+    await this.commit("decide", { unarchived: [run.id] }, () => state.unarchive(run));
   }
 
   /**

@@ -18,13 +18,13 @@ import { hubMetrics } from "../metrics/hub-metrics.ts";
 import { maySiteRead } from "../mirror/may-site-read.ts";
 import { RepositoryMirror } from "../mirror/repository-mirror.ts";
 import { readSmallFile } from "../mirror/small-file.ts";
-import { upgradeStore } from "../old-releases/stores/upgrade-store.ts";
 import { RecordProofs } from "../repository/record-proof.ts";
 import { RepositoryReader } from "../repository/repository-reader.ts";
 import { SeenHistory } from "../repository/seen-history.ts";
 import { verifyStoredDocuments } from "../repository/verify-stored-documents.ts";
 import type { HubGroup } from "../standby/hub-group.ts";
 import { acquireLease, openStore } from "../store/leader-lease.ts";
+import { finishUpgrade } from "../store/migrations/first-start/finish-upgrade.ts";
 import { notice } from "../store/notice.ts";
 import { PinWatch } from "../tls/pin-watch.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
@@ -104,7 +104,7 @@ export async function runHub(
     // mirror would wait for.
     cleanups.push(() => mirror.stop());
     cleanups.push(() => source.close());
-    const upgraded = await upgradeStore(stored, { store, writer: leaderLease, records, clock, log });
+    const upgraded = await finishUpgrade(stored, { store, writer: leaderLease, records, clock, log });
     const state = new EngineState(upgraded, roots, records);
     const counters = new HubCounters(clock);
     const writer = counters.countCommits(recordProofs.addTo(leaderLease));

@@ -6,12 +6,12 @@ import type { Journal } from "../../shared/ports.ts";
 import { processIdentity as machine } from "../../shared/process/process-identity.ts";
 import { fillFile, fillPostgres, type RowCounts, type StoreContent } from "./fill-store.ts";
 import { readLease as readFileLease, refuseFenced, releaseLease, renewLease, takeLease } from "./lease.ts";
+import { MIGRATIONS } from "./migrations/schema.ts";
 import { movedTo } from "./moved.ts";
 import { connectPostgres, type PostgresAccess } from "./postgres-connection.ts";
 import { readLease, takePostgresLease } from "./postgres-lease.ts";
 import { migratePostgres } from "./postgres-schema.ts";
 import { PostgresWriter } from "./postgres-writer.ts";
-import { MIGRATIONS } from "./schema.ts";
 
 /** A store in an SQLite file or in PostgreSQL. `name` is for messages, and contains no password. */
 export type StorePlace = { name: string } & ({ file: string } | { postgres: PostgresAccess });

@@ -3,10 +3,10 @@ import { AppError } from "../../shared/errors.ts";
 import { noJournal } from "../../shared/ports.ts";
 import { processIdentity as machine } from "../../shared/process/process-identity.ts";
 import { fillFile, fillPostgres } from "./fill-store.ts";
+import { MIGRATIONS } from "./migrations/schema.ts";
 import { connectPostgres, type Postgres, type PostgresAccess } from "./postgres-connection.ts";
 import { readLease, refuseLeader } from "./postgres-lease.ts";
 import { knownSchema, migratePostgres } from "./postgres-schema.ts";
-import { MIGRATIONS } from "./schema.ts";
 
 /** Copies a PostgreSQL store to a new SQLite database, even while a hub uses the store. */
 export async function copyPostgresToFile(access: PostgresAccess, file: string): Promise<void> {

@@ -1,11 +1,12 @@
+import type { Statements } from "../../shared/database/statements.ts";
 import { AppError } from "../../shared/errors.ts";
 import { VERSION } from "../../shared/version.ts";
 import { isLeaseTaken, type LeaseRequest } from "./lease-rule.ts";
+import { MIGRATIONS, SQLITE_ONLY } from "./migrations/schema.ts";
 import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
 import { addPrimaryKeys } from "./postgres-keys.ts";
 import { readLease } from "./postgres-lease.ts";
 import { ORIGIN_TABLE } from "./postgres-origin.ts";
-import { MIGRATIONS, SQLITE_ONLY } from "./schema.ts";
 
 /** An arbitrary key for the advisory lock. Hubs that start together migrate one at a time. */
 const MIGRATION_LOCK = 7_305_517;
@@ -42,24 +43,30 @@ export function inPostgres(migration: string): string {
  * Applies each missing migration exactly once. Throws `busy` while an older hub is the leader, and
  * `storage` if the schema is newer than this program's.
  */
-export async function migratePostgres(
-  postgres: Postgres,
-  lease: LeaseRequest,
-  migrations: readonly string[] = MIGRATIONS,
-): Promise<void> {
-  if ((await knownSchema(postgres.query, migrations.length)) === migrations.length) return;
+export async function migratePostgres(postgres: Postgres, lease: LeaseRequest): Promise<void> {
+  if ((await knownSchema(postgres.query, MIGRATIONS.length)) === MIGRATIONS.length) return;
   const migrate = async (query: PostgresQuery): Promise<void> => {
     await query(`SELECT pg_advisory_xact_lock(${MIGRATION_LOCK})`);
-    const found = await knownSchema(query, migrations.length);
-    if (found === migrations.length) return;
+    const found = await knownSchema(query, MIGRATIONS.length);
+    if (found === MIGRATIONS.length) return;
     if (found > 0) await fenceOlderHubs(query, lease);
-    for (const text of migrations.slice(found)) if (!text.startsWith(SQLITE_ONLY)) await query(inPostgres(text));
+    // A migration may compute for longer between two statements than a commit does.
+    await query("SET LOCAL idle_in_transaction_session_timeout = '5min'");
+    for (const migration of MIGRATIONS.slice(found)) {
+      if (typeof migration !== "string") await runStatements(query, migration());
+      else if (!migration.startsWith(SQLITE_ONLY)) await query(inPostgres(migration));
+    }
     if (found === 0) await query(OWN_TABLES);
     await query(ORIGIN_TABLE);
     await addPrimaryKeys(query);
-    await query("INSERT INTO programs VALUES (?, ?)", migrations.length, VERSION);
+    await query("INSERT INTO programs VALUES (?, ?)", MIGRATIONS.length, VERSION);
   };
   await postgres.transaction("database.migrate", migrate, MIGRATION_QUERY_MS);
+}
+
+async function runStatements(query: PostgresQuery, statements: Statements): Promise<void> {
+  let next = statements.next();
+  while (!next.done) next = statements.next(await query(next.value.sql, ...next.value.values));
 }
 
 /** Returns the version of the schema, which is 0 for an empty database. */

@@ -1,5 +1,6 @@
 import type { Journal } from "../../shared/ports.ts";
 import { type ProcessIdentity, processIdentity as thisMachine } from "../../shared/process/process-identity.ts";
+import { MIGRATIONS } from "./migrations/schema.ts";
 import { newestPostgresBackup } from "./postgres-backups.ts";
 import { connectPostgres, type PostgresAccess } from "./postgres-connection.ts";
 import { readUsableLease, takePostgresLease } from "./postgres-lease.ts";
@@ -8,7 +9,6 @@ import { type PostgresWitness } from "./postgres-witness.ts";
 import { PostgresWriter } from "./postgres-writer.ts";
 import { readsOver } from "./queries.ts";
 import { retryWhileAway } from "./retry-while-away.ts";
-import { MIGRATIONS } from "./schema.ts";
 import { type Store, tokenExists } from "./store.ts";
 import { writeUpdate } from "./write-postgres.ts";
 

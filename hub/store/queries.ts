@@ -10,11 +10,6 @@ import { sharingParts } from "../fleet/share-parts.ts";
 import type { Site } from "../fleet/site.ts";
 import type { TroubleTimes } from "../fleet/trouble-times.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
-import { withStoredBlockCodes } from "../old-releases/old-agents.ts";
-import { runFromRow } from "../old-releases/run-row.ts";
-import { alertsFromRow } from "../old-releases/stored-alerts.ts";
-import { assignedFromRow, progressFromRow } from "../old-releases/stored-names.ts";
-import { withStoredRestarts } from "../old-releases/stored-restarts.ts";
 import type { Session } from "../people/session.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
 import type { Run } from "../rollout/model/run.ts";
@@ -22,7 +17,7 @@ import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
 import type { SiteProgress } from "../rollout/model/site-progress.ts";
 import type { StoredRun } from "../rollout/model/stored-run.ts";
 import type { AlertState } from "./alert-state.ts";
-import { STORED_BEFORE } from "./schema.ts";
+import { STORED_BEFORE } from "./migrations/schema.ts";
 import {
   type CommitStatus,
   damagedDatabase,
@@ -74,11 +69,11 @@ export function readsOver(all: Query): Reads {
       meta: await loadMeta(all),
       sites: await loadSites(all),
       runs: await loadLiveRuns(all),
-      archive: (await documents("SELECT body FROM archive ORDER BY rowid")).map(runFromRow<ArchivedRun>),
+      archive: await documents<ArchivedRun>("SELECT body FROM archive ORDER BY rowid"),
       assignments: await loadAssignments(all),
       statuses: await documents<CommitStatus>("SELECT body FROM statuses ORDER BY rollout"),
       crashes: await documents<BundleCrashes>("SELECT body FROM crashes ORDER BY bundle"),
-      alerts: alertsFromRow((await documents<AlertState>("SELECT body FROM alerts"))[0] ?? { alerts: [], pending: {} }),
+      alerts: (await documents<AlertState>("SELECT body FROM alerts"))[0] ?? { alerts: [], pending: {} },
       trouble: (await documents<TroubleTimes>("SELECT body FROM trouble"))[0],
       rollouts: await documents<SeenRollout>("SELECT body FROM rollouts ORDER BY name"),
       roots: (await all<SignedDocumentRow>("SELECT body, signatures FROM roots ORDER BY number")).map(signedRow),
@@ -182,9 +177,7 @@ async function loadMeta(all: Query): Promise<Meta> {
 
 function loadSites(all: Query): Promise<Site[]> {
   const share = sharingParts();
-  return inPages(all, "id", "body FROM sites", ({ body }: Body) =>
-    withStoredRestarts(withStoredBlockCodes(share(parseRow(body) as Site))),
-  );
+  return inPages(all, "id", "body FROM sites", ({ body }: Body) => share(parseRow(body) as Site));
 }
 
 /** The text of all rows at once would take several times the memory of what the hub keeps. */
@@ -213,10 +206,10 @@ async function loadRun(all: Query, id: string): Promise<StoredRun | null> {
   const share = sharingParts();
   return {
     run: {
-      ...runFromRow<Omit<StoredRun["run"], "plan">>(parseRow(row.body)),
+      ...(parseRow(row.body) as Omit<StoredRun["run"], "plan">),
       plan: parseRow(row.plan) as Run["plan"],
     },
-    sites: sites.map(({ site, body }) => [site, progressFromRow(share(parseRow(body) as SiteProgress))] as const),
+    sites: sites.map(({ site, body }) => [site, share(parseRow(body) as SiteProgress)] as const),
   };
 }
 
@@ -227,7 +220,7 @@ function loadAssignments(all: Query): Promise<SiteAssignment[]> {
     site,
     set: shareSet(parseRow(body) as SiteAssignment["set"]),
     frame: bytesOf(frame),
-    assigned: assignedFromRow(shareAssigned(parseRow(assigned) as SiteAssignment["assigned"])),
+    assigned: shareAssigned(parseRow(assigned) as SiteAssignment["assigned"]),
   }));
 }
 

@@ -240,7 +240,7 @@ export interface Meta {
   freezes?: readonly Freeze[];
   /** The last `fleet pause` or `fleet resume` of each person. */
   requests?: readonly PastRequest[];
-  /** Is set while the facts are still those that a hub before this release has stored. */
+  /** Is set from the migration of such data until a hub has started on it. */
   storedBefore?: "0.6.0" | "0.7.0" | "0.10.0";
 }
 

@@ -1,15 +1,13 @@
 import { chainRows } from "../../shared/audit/chain.ts";
 import { signedDocumentColumns } from "../../shared/database/rows.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
-import { runToRow } from "../old-releases/run-row.ts";
-import { assignedToRow, progressToRow } from "../old-releases/stored-names.ts";
-import { STORED_BEFORE } from "./schema.ts";
+import { STORED_BEFORE } from "./migrations/schema.ts";
 import { EVENT_DAYS } from "./store.ts";
 import type { Changes, Table, Value } from "./table.ts";
 
 /**
- * All tables that a commit changes. A new table needs a migration in `schema.ts`, an entry here,
- * and a field in `Batch`. `queries.ts` has what the hub reads at its start.
+ * All tables that a commit changes. A new table needs a migration in `migrations/schema.ts`, an
+ * entry here, and a field in `Batch`. `queries.ts` has what the hub reads at its start.
  */
 export const TABLES = {
   meta: table({
@@ -78,7 +76,7 @@ export const TABLES = {
       rows: runs?.map(({ run: { plan, ...rest } }) => ({
         id: rest.id,
         started_at: rest.startedAt,
-        body: JSON.stringify(runToRow(rest)),
+        body: JSON.stringify(rest),
         plan: stored.runs.has(rest.id) ? "" : JSON.stringify(plan),
       })),
       deleted: { id: expiredRuns },
@@ -90,7 +88,7 @@ export const TABLES = {
     byArrival: true,
     changes: ({ runs, expiredRuns }) => ({
       rows: runs?.flatMap(({ run, sites }) =>
-        sites.map(([site, progress]) => ({ run: run.id, site, body: JSON.stringify(progressToRow(progress)) })),
+        sites.map(([site, progress]) => ({ run: run.id, site, body: JSON.stringify(progress) })),
       ),
       deleted: { run: expiredRuns },
     }),
@@ -100,7 +98,7 @@ export const TABLES = {
     key: ["id"],
     byArrival: true,
     changes: ({ archive, unarchived = [], expiredRuns = [] }) => ({
-      rows: archive?.map((run) => ({ id: run.id, body: JSON.stringify(runToRow(run)) })),
+      rows: archive?.map((run) => ({ id: run.id, body: JSON.stringify(run) })),
       deleted: { id: [...unarchived, ...expiredRuns] },
     }),
   }),
@@ -111,7 +109,7 @@ export const TABLES = {
       rows: assignments?.map(({ site, set, assigned, frame }) => ({
         site,
         body: JSON.stringify(set),
-        assigned: JSON.stringify(assignedToRow(assigned)),
+        assigned: JSON.stringify(assigned),
         frame,
         // The schema requires this column, but nothing reads it.
         published: 0,

@@ -5,6 +5,10 @@ import type { Journal } from "../ports.ts";
 import { VERSION } from "../version.ts";
 import { copyOpenDatabase } from "./copy-database.ts";
 import { type Database, databaseOver, lockExclusively, openFile, requireUndamaged, storageError } from "./sqlite.ts";
+import { runStatements, type Statements } from "./statements.ts";
+
+/** A migration is SQL, or a function that rewrites rows. */
+export type Migration = string | (() => Statements);
 
 /**
  * Records which program version created each schema, so that an older program can tell the user
@@ -47,13 +51,16 @@ function programOf(database: Database, schema: number): string | null {
 export function applyMigrations(
   sql: Sqlite.Database,
   database: Database,
-  migrations: readonly string[],
+  migrations: readonly Migration[],
   begin?: (database: Database) => void,
 ): void {
   database.transaction("database.migrate", () => {
     const found = Number(sql.pragma("user_version", { simple: true }));
     if (found >= migrations.length) return;
-    for (const text of migrations.slice(found)) sql.exec(text);
+    for (const migration of migrations.slice(found)) {
+      if (typeof migration === "string") sql.exec(migration);
+      else runStatements(database, migration());
+    }
     sql.exec(PROGRAMS);
     database.run("INSERT OR REPLACE INTO programs VALUES (?, ?)", migrations.length, VERSION);
     sql.pragma(`user_version = ${migrations.length}`);
@@ -72,7 +79,7 @@ export function upgradeDatabase({
   keepCopy = false,
 }: {
   file: string;
-  migrations: readonly string[];
+  migrations: readonly Migration[];
   journal: Journal;
   keepCopy?: boolean;
 }): void {

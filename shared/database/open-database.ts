@@ -2,7 +2,7 @@ import { statSync } from "node:fs";
 import { AppError } from "../errors.ts";
 import { syncFolderOf } from "../files/sync-folder.ts";
 import { type Journal, noJournal } from "../ports.ts";
-import { applyMigrations, knownSchema, upgradeDatabase } from "./migrations.ts";
+import { applyMigrations, knownSchema, type Migration, upgradeDatabase } from "./migrations.ts";
 import { type Database, databaseOver, openFile, requireUndamaged, storageError } from "./sqlite.ts";
 
 /** With this file name, SQLite keeps the database in memory and creates no file. Tests use it. */
@@ -25,7 +25,7 @@ const LOG_BYTES = 4 * 1024 * 1024;
  */
 export function openDatabase(options: {
   file: string;
-  migrations: readonly string[];
+  migrations: readonly Migration[];
   journal: Journal;
   begin?: (database: Database) => void;
   keepCopy?: boolean;
@@ -78,7 +78,7 @@ export function openDatabase(options: {
  * Opens a database for reading, while another process may write to it. Throws `storage`, also for
  * another version of the schema.
  */
-export function openReadOnly({ file, migrations }: { file: string; migrations: readonly string[] }): Database {
+export function openReadOnly({ file, migrations }: { file: string; migrations: readonly Migration[] }): Database {
   const sql = openFile(file, true);
   const database = databaseOver(sql, file, noJournal);
   try {

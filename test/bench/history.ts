@@ -88,7 +88,7 @@ async function playThreeRuns(stage: FleetStage): Promise<void> {
  */
 function copyFirstRun(file: string, copies: number): void {
   const database = new Database(file);
-  const body = `json_set(json_remove(body, '$.catchUp'), '$.id', name, '$.startedAt', (body ->> 'startedAt') - age,
+  const body = `json_set(body, '$.lateSites.rules', NULL, '$.id', name, '$.startedAt', (body ->> 'startedAt') - age,
     '$.target.version', '0.' || n || '.0', '$.target.digest', printf('%08d%056d', n, 0))`;
   const wave = `json_object('name', 'rest', 'soakSeconds', 0, 'success', '100%',
     'counts', json_object('succeeded', (SELECT count(*) FROM model)))`;

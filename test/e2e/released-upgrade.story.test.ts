@@ -3,9 +3,9 @@ import { setImmediate } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { Engine } from "../../hub/engine/engine.ts";
 import { EngineState } from "../../hub/engine/engine-state.ts";
-import { upgradeStore } from "../../hub/old-releases/stores/upgrade-store.ts";
 import { RecordProofs } from "../../hub/repository/record-proof.ts";
 import { verifyStoredDocuments } from "../../hub/repository/verify-stored-documents.ts";
+import { finishUpgrade } from "../../hub/store/migrations/first-start/finish-upgrade.ts";
 import { sqliteStore } from "../../hub/store/sqlite.ts";
 import type { Batch, SiteAssignment } from "../../hub/store/store.ts";
 import { noJournal } from "../../shared/ports.ts";
@@ -86,7 +86,7 @@ async function upgrade(release: Release): Promise<{ hub: Engine; clock: FakeCloc
   const hub = new Engine({
     ...common,
     fleet: roots[0]?.root.document.fleet ?? "",
-    state: new EngineState(await upgradeStore(stored, { ...common, records }), roots, records),
+    state: new EngineState(await finishUpgrade(stored, { ...common, records }), roots, records),
     repository: { poll: async () => null },
     assignKey: keys.assign,
     lifetimeMs: 30 * DAY_MS,

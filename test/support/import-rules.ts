@@ -66,23 +66,16 @@ const ROLLOUT_LAYERS = "model status facts desired progress requests gates reten
  */
 const CONVERTS_FOR: Readonly<Record<string, string>> = {
   "old-agents.ts": "hub/fleet",
-  "upgrade-waits.ts": "hub/rollout",
-  "upgrade-deleted-files.ts": "hub/rollout",
-  "run-row.ts": "hub/store",
-  "stored-alerts.ts": "hub/store",
-  "stored-names.ts": "hub/store",
-  "stored-restarts.ts": "hub/store",
   "released-fields.ts": "hub/views/findings",
-  stores: "hub/engine",
 };
 
-/** Messages of sites, rows of the store and answers of the API enter or leave the hub here. */
+/** Messages of sites and answers of the API enter or leave the hub here. */
 const USES_CONVERTERS =
-  /^hub\/(?:old-releases\/|fleet\/apply-message\.ts|store\/|engine\/archive-reader\.ts|process\/run-hub\.ts|views\/sites\/site-(?:list|view)\.ts|metrics\/finding-metrics\.ts)/;
+  /^hub\/(?:old-releases\/|fleet\/apply-message\.ts|views\/sites\/site-(?:list|view)\.ts|metrics\/finding-metrics\.ts)/;
 
 /** Adapters of the ports: database, API server, broker, Git. */
 const ADAPTER =
-  /^(?:agent\/store\/(?!(?:store|outbox-limit|delete-old-versions)\.ts)|agent\/kube\/(?:connect|rest)|agent\/identity\/kube-backup|agent\/hub-link\/(?:mqtt|reconnect)|hub\/store\/(?!(?:store|roster|notice|alert-state)\.ts)|hub\/broker\/(?!bus\.ts)|shared\/source\/(?:git|directory|http-mirror|mirror(?!-layout|-files)))/;
+  /^(?:agent\/store\/(?!(?:store|outbox-limit|delete-old-versions)\.ts)|agent\/kube\/(?:connect|rest)|agent\/identity\/kube-backup|agent\/hub-link\/(?:mqtt|reconnect)|hub\/store\/(?!migrations\/|(?:store|roster|notice|alert-state)\.ts)|hub\/broker\/(?!bus\.ts)|shared\/source\/(?:git|directory|http-mirror|mirror(?!-layout|-files)))/;
 
 /** Files that connect ports with adapters. */
 const WIRING = /^(?:(?:agent|hub)\/main\.ts$|(?:agent\/)?cli\/|hub\/process\/|agent\/[^/]+\/open-[^/]+$)/;
@@ -96,7 +89,7 @@ const PURE =
 
 /** These files convert for old releases, or have a table or a format with their numbers. */
 const NAMES_RELEASES =
-  /^(?:shared\/(?:features|version|messages\/compression-dictionary)\.ts|agent\/hub-link\/for-hub\.ts|hub\/store\/(?:schema|store)\.ts|(?:cli|hub)\/old-releases\/)/;
+  /^(?:shared\/(?:features|version|messages\/compression-dictionary)\.ts|agent\/hub-link\/for-hub\.ts|hub\/store\/(?:migrations\/|store\.ts)|(?:cli|hub)\/old-releases\/)/;
 
 const IMPURE: readonly (readonly [RegExp, string])[] = [
   [/\basync\b|\bawait\b/, "async"],
@@ -167,6 +160,7 @@ export function unusedPublicFiles(sources: readonly Source[]): string[] {
 
 function entersModule(file: string, to: string): boolean {
   const [folder] = /^[^/:]+\/[^/]+\//.exec(to) ?? [];
+  if (folderOf(file) === folderOf(to)) return false;
   return folder !== undefined && !isConverter(to) && !pathForRules(file).startsWith(folder);
 }
 
@@ -175,6 +169,8 @@ function isConverter(path: string): boolean {
 }
 
 function pathForRules(path: string): string {
+  // The last step of a migration asks the engine which sites it would move.
+  if (path.startsWith("hub/store/migrations/first-start/")) return path.replace("store/migrations", "engine");
   return path.replace(/^hub\/old-releases(?=\/([^/]+))/, (folder, name: string) => CONVERTS_FOR[name] ?? folder);
 }
 

@@ -4,7 +4,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { type BundleFacts, newestOfFile } from "../facts/bundle-facts.ts";
-import { completedAt } from "../facts/history.ts";
+import { completedAt, type History } from "../facts/history.ts";
 import type { RolloutRecord } from "../facts/rollout-record.ts";
 import type { Repeats } from "../model/purpose.ts";
 import { isUnrevertedRollbackRun, type Run } from "../model/run.ts";
@@ -51,7 +51,7 @@ export function completedBefore(present: Pick<Run, "target">, rollouts: readonly
 export function revertHints(
   run: Pick<Run, "rollout" | "target">,
   repeats: Repeats | undefined,
-  { history, current }: BundleFacts,
+  { history, current }: { history: History; current: readonly { rollout: RolloutRecord }[] },
 ): Pick<Run, "keepsContent" | "revertsTo"> {
   if (repeats !== "sites" && completedAt(history, run.rollout, run.target) !== undefined) return { keepsContent: true };
   const all = current.map(({ rollout }) => rollout);

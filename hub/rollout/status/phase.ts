@@ -38,7 +38,7 @@ function phaseOf(run: Run, status: GateStatus, now: number): Phase {
 
 /**
  * A phase lasts as long as people read the same about it. The kind of its reason cannot decide
- * that, because a stored row does not tell a person's pause from a freeze, for example.
+ * that, because a migrated run does not tell a person's pause from a freeze, for example.
  */
 function identityOf(phase: Phase): object {
   const because = "because" in phase ? [describePause(phase.because), phase.because.sites] : null;

@@ -1,6 +1,6 @@
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { readFileSync, statSync, truncateSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import Sqlite from "better-sqlite3";
 import { describe, expect, it } from "vitest";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
@@ -8,10 +8,11 @@ import type { Store, Writer } from "../../../hub/store/store.ts";
 import { isCorrupt } from "../../../shared/database/sqlite.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { VERSION } from "../../../shared/version.ts";
+import { storedDatabase } from "../../lab/released/stored-database.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { thrownBy } from "../../support/thrown.ts";
 import { writerOf } from "../../support/writer.ts";
-import { archived, assignment, everything, notice, progress, run, site } from "./samples.ts";
+import { everything, notice, progress, run, site } from "./samples.ts";
 import { observe, retentionContract, storeContract } from "./suite.ts";
 
 storeContract("sqlite", (journal, machine) => sqliteStore({ file: temporaryFile("hub.db"), journal, machine }));
@@ -49,32 +50,8 @@ describe("on the disk", () => {
     await again.close();
   });
 
-  it("writes returns and rollbacks with the names that released hubs wrote, and reads them", async () => {
-    const file = temporaryFile("hub.db");
-    const store = await writing(file);
-    const sent = { run: "r1", digest: "d1", values: "", record: 4, introduced: [1, 5], at: 1_000 } as const;
-    const purpose = { kind: "return", provenFrom: 0, jobs: [], confirmedIn: null } as const;
-    const state = {
-      runs: [run("r1", { purpose }, [["s-1", { ...progress(0), rollbackTo: null }]])],
-      archive: [archived("r0")],
-      assignments: [assignment("s-1", { assigned: { pos: { ...sent, kind: "rollback" } } })],
-    };
-    await store.commit("first", state);
-    expect(await store.load()).toMatchObject(state);
-    await store.close();
-    expect(contentOf(file).tables).toMatchObject({
-      runs: [{ body: expect.stringContaining('"back":true') }],
-      archive: [{ body: expect.stringContaining('"back":false') }],
-      run_sites: [{ body: expect.stringContaining('"returnTo":null') }],
-      assignments: [{ assigned: expect.stringContaining('"kind":"return"') }],
-    });
-  });
-
   it("opens the file of a hub 0.1.0, and adds columns and tables", async () => {
-    const archive = join(import.meta.dirname, "../../golden/released/0.1.0.tar.gz");
-    const file = temporaryFile("hub.db");
-    const members = ["./hub/hub.db", "./hub/hub.db-wal"];
-    execFileSync("tar", ["-xzf", archive, "-C", dirname(file), "--strip-components=2", ...members]);
+    const file = storedDatabase("0.1.0");
     const before = contentOf(file);
     const store = open(file);
     const state = await store.load();
@@ -84,6 +61,13 @@ describe("on the disk", () => {
       version: 21,
       tables: {
         ...before.tables,
+        // `test/hub/store/migrations.test.ts` checks the rows that a migration rewrites.
+        ...Object.fromEntries(
+          ["runs", "run_sites", "assignments"].map((name) => [
+            name,
+            before.tables[name]?.map(() => expect.any(Object)),
+          ]),
+        ),
         records: before.tables["records"]?.map((row) => Object.assign({}, row, { proof: null })),
         meta: [{ only: 1, term: 1, restored: null, paused: null, requests: null, unconverted: 1 }],
         join_batches: [],

@@ -65,11 +65,10 @@ test("a new site gets the version of an archived run that a revert has made stab
   expect(lab.site("s-3").version("pos")).toBe("1.0.0");
 });
 
-test("the runs in a database of 0.2.0 are archived at the first start", async () => {
+test("runs that an earlier hub has not archived are archived at the first start", async () => {
   const { archive } = lab.hub.read();
   await lab.kill();
-  lab.changeStore("DROP TABLE archive; DROP INDEX events_by_age; ALTER TABLE meta DROP COLUMN requests");
-  lab.changeStore("ALTER TABLE meta DROP COLUMN unconverted; DELETE FROM programs; PRAGMA user_version = 8");
+  lab.changeStore("DELETE FROM archive");
   await lab.start();
   expect((await lab.store.load()).archive).toEqual(archive);
 });

@@ -6,12 +6,12 @@ import { markRestored } from "../../../hub/admin/restore-command.ts";
 import type { Bus } from "../../../hub/broker/bus.ts";
 import { Engine } from "../../../hub/engine/engine.ts";
 import { EngineState } from "../../../hub/engine/engine-state.ts";
-import { upgradeStore } from "../../../hub/old-releases/stores/upgrade-store.ts";
 import { TroubleWatch } from "../../../hub/process/trouble-watch.ts";
 import { RecordProofs } from "../../../hub/repository/record-proof.ts";
 import type { PolledRepository } from "../../../hub/repository/repository-poller.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import { verifyStoredDocuments } from "../../../hub/repository/verify-stored-documents.ts";
+import { finishUpgrade } from "../../../hub/store/migrations/first-start/finish-upgrade.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
 import type { Batch, Store, Writer } from "../../../hub/store/store.ts";
 import type { Dependency } from "../../../hub/views/dependencies/dependency.ts";
@@ -110,7 +110,7 @@ export class HubLab {
     const write = (_fields: object, words: string) => void this.logged.push(words);
     const log = { ...quiet, info: write, warn: write, error: write };
     const writer = recordProofs.addTo(this.failing(await writerOf(store)));
-    const upgraded = await upgradeStore(state, { store, writer, records, clock: this.clock, log });
+    const upgraded = await finishUpgrade(state, { store, writer, records, clock: this.clock, log });
     const engineState = new EngineState(upgraded, roots, records);
     const clock: Clock = {
       now: () => this.clock.now(),

@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { STORED_BEFORE } from "../../../hub/store/schema.ts";
+import type { SeenRollout } from "../../../hub/rollout/model/seen-rollout.ts";
+import { withKeptRefusal } from "../../../hub/store/migrations/runs-as-facts.ts";
+import { STORED_BEFORE } from "../../../hub/store/migrations/schema.ts";
 import { operator } from "../../cli/daily-fleet.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
@@ -103,8 +105,10 @@ test("a rollback that was due goes on, and the site waits before it catches up",
 });
 
 test("a file that was refused for a stop starts no run until a person asks for it", async () => {
+  const [seen] = (await lab.store.load()).rollouts;
   await lab.kill();
-  lab.changeStore(`UPDATE rollouts SET body = json_set(body, '$.refused', 'run \`skerry rollout start pos\`')`);
+  const refused = withKeptRefusal({ ...seen, refused: "run `skerry rollout start pos`" } as SeenRollout);
+  lab.changeStore(`UPDATE rollouts SET body = '${JSON.stringify(refused)}'`);
   await upgrade();
   expect(lab.hub.read().rollouts).toMatchObject([{ refused: expect.stringContaining("rollout start") }]);
   expect(await lab.hub.act({ verb: "start", run: "pos-2", ...BY })).toMatchObject({ id: "pos-3" });

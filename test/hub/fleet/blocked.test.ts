@@ -7,7 +7,6 @@ import type { DesiredState } from "../../../agent/target/desired-state.ts";
 import { applyMessage, newSite } from "../../../hub/fleet/apply-message.ts";
 import { obstacleOf } from "../../../hub/fleet/blocked.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
-import { withStoredBlockCodes } from "../../../hub/old-releases/old-agents.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import {
   assignmentOf,
@@ -107,12 +106,4 @@ it("an older agent says that in an event, which counts until the bundle runs", (
   const later = after(reportOf(null, PACED, "0.3.0", 2), told);
   expect([obstacle(told)?.reason, obstacle(later)?.reason]).toEqual(["requires", "requires"]);
   expect(obstacle(after(reportOf({ runs: "applying v2", committed: "none" }, PACED, "0.3.0", 3), later))).toBeNull();
-});
-
-it("a report that an older hub has stored gets its codes, and the text of an object gets none", () => {
-  const body = reportOf(RUNS, PACED, "0.3.0");
-  const stored = (report: Report) => withStoredBlockCodes({ ...newSite("s-1"), report: { body: report, at: NOW } });
-  expect(obstacle(stored(body))?.reason).toBe("rushed");
-  const items = body.items.map((item) => Object.assign({}, item, { waitingOn: "constructor" }));
-  expect(obstacle(stored({ ...body, items }))).toBeNull();
 });

@@ -4,7 +4,7 @@ import { missingAtStart, withGap } from "../../../hub/fleet/gaps.ts";
 import { recordRestart } from "../../../hub/fleet/reconnects.ts";
 import type { Site, TroubleKind } from "../../../hub/fleet/site.ts";
 import { troubleOf } from "../../../hub/fleet/trouble-record.ts";
-import { withStoredRestarts } from "../../../hub/old-releases/stored-restarts.ts";
+import { withRestartsInRecord } from "../../../hub/store/migrations/old-sites.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { ReportedState } from "../../../shared/messages/report.ts";
 import { reportOf } from "../rollout/samples.ts";
@@ -122,7 +122,7 @@ it("a site that returns soon after the start of a hub has not been silent", () =
 
 it("the restarts that an older hub has seen since the site's last update begin the record", () => {
   const { trouble: _, ...old } = after([[20, reports(true, "committed", 20)]]);
-  const site = withStoredRestarts({ ...old, restarts: [10, 30, 40].map((minute) => minute * MINUTE) });
+  const site = withRestartsInRecord({ ...old, restarts: [10, 30, 40].map((minute) => minute * MINUTE) });
   expect(minutesOf(site, "restarts").map(([minute]) => minute)).toEqual([30, 40]);
 });
 

@@ -1,13 +1,9 @@
 import { expect, it } from "vitest";
-import { runFromRow, runToRow } from "../../../hub/old-releases/run-row.ts";
 import type { Reason, ReasonKind } from "../../../hub/rollout/model/reason.ts";
-import type { Run } from "../../../hub/rollout/model/run.ts";
-import { apiReason, reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { findingOf, judgeRun } from "../../../hub/rollout/status/reasons.ts";
 import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
 import type { RunState } from "../../../hub/rollout/step.ts";
-import type { PauseReason } from "../../../shared/api/run-status.ts";
-import { ALL_COUNTED, memberOf, runOf, sampleOf } from "./samples.ts";
+import { ALL_COUNTED, sampleOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 
 const SOAKING_ALONE =
@@ -32,28 +28,6 @@ it("a paused run lists its pauses first, and then what its gate waits for", () =
   const { heldBy, status } = stateAfter(`${SOAKING_ALONE}, the fleet is frozen, pause north`);
   expect(heldBy.map(({ kind }) => kind)).toEqual(["person", "freeze", "updating", "approval"]);
   expect(status).toMatchObject({ kind: "paused", why: { who: "ada" }, also: [{ who: "bob" }] });
-});
-
-const failed = [{ site: "a", outcome: "reverted", code: "unhealthy" } as const];
-const CANNOT_PASS = { kind: "cannotPass", wave: "lab", failed, counted: 3, needed: 3 } as const;
-const NOBODY = { kind: "nobody", wave: "lab", sites: 0 } as const;
-
-it.each<PauseReason>([
-  { kind: "failures", wave: "lab", failed, ended: 5, over: "2%" },
-  CANNOT_PASS,
-  { ...CANNOT_PASS, broken: true },
-  { ...CANNOT_PASS, harm: { bundle: "dns", others: { unhealthy: 1, of: 9 } } },
-  { kind: "notReady", failed, counted: 3, needed: 3 },
-  { ...NOBODY, sites: 2 },
-  { ...NOBODY, sites: 1, unhealthyBefore: ["a"] },
-  { ...NOBODY, lostClaims: ["a"] },
-  { ...NOBODY, stopsPods: true },
-  { kind: "silent", sites: ["a"], of: 4, atMost: "5%" },
-])("the pause %j of an older hub looks the same in the API, also after it was stored again", (because) => {
-  const row = { ...runToRow(runOf([memberOf("a")])), pauses: [{ kind: "gate", because }] };
-  const { pauses } = runFromRow<Run>(JSON.parse(JSON.stringify(runToRow(runFromRow<Run>(row)))));
-  expect(pauses).toEqual([{ kind: "gate", verdict: reasonOfPause(because) }]);
-  expect(apiReason(reasonOfPause(because))).toEqual(because);
 });
 
 const SITES = { wave: "lab", sites: sampleOf("failed", "a", "b") };

@@ -1,11 +1,9 @@
 import { expect, it } from "vitest";
-import { runFromRow, runToRow } from "../../../hub/old-releases/run-row.ts";
 import { countedWaves } from "../../../hub/rollout/model/archived-run.ts";
 import { allOf } from "../../../hub/rollout/model/reason.ts";
-import { type PauseCause, type Run } from "../../../hub/rollout/model/run.ts";
+import type { PauseCause } from "../../../hub/rollout/model/run.ts";
 import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { changesToStore, runFromStore } from "../../../hub/rollout/model/stored-run.ts";
-import { apiReason } from "../../../hub/rollout/status/api-status.ts";
 import { withPhase } from "../../../hub/rollout/status/phase.ts";
 import { reasonOf } from "../../../hub/rollout/status/reasons.ts";
 import { memberOf, runOf } from "./samples.ts";
@@ -57,13 +55,10 @@ it.each([
   const runs = [...hub.runs.values()].map((run) => changesToStore(run, undefined));
   const facts = { runs, members: [...hub.fleet.values()] };
   expect(JSON.parse(JSON.stringify(facts))).toStrictEqual(facts);
-  for (const { run } of runs) expect(runFromRow(JSON.parse(JSON.stringify(runToRow(run))))).toStrictEqual(run);
 });
 
-it("an ordinary run stores none of the fields for special cases", () => {
+it("the plan of an ordinary run does not list what its sites had", () => {
   const { hub } = fleetAfter("a opens, north completes v1, north names v2 one-by-one");
-  const special = ["provenFrom", "ran", "repeats", "lifts", "pauses", "place", "given", "milestones"];
-  expect(special.filter((field) => field in runToRow(hub.run("north")))).toEqual([]);
   expect(hub.run("north").plan).not.toHaveProperty("had");
 });
 
@@ -79,11 +74,9 @@ it.each<PauseCause>([
   { kind: "file", message: "it has no version" },
   { kind: "gate", verdict: { kind: "restarted", ...SITES, counted: 1, times: 3 } },
   { kind: "gate", verdict: { kind: "harmed", ...SITES, counted: 1, needed: 1, bundle: "dns", seconds: 90 } },
-])("the pause %j is stored as released hubs did, and is no new pause after a restart", (cause) => {
+])("the pause %j is no new pause after a restart", (cause) => {
   const status = { kind: "held", heldBy: [reasonOf(cause)] } as const;
   const run = withPhase({ ...runOf([memberOf("a")]), pauses: cause.kind === "gate" ? [cause] : [] }, status, 5);
-  const row = JSON.parse(JSON.stringify(runToRow(run))) as { phase: unknown };
-  expect(row.phase).toEqual({ kind: "paused", because: apiReason(reasonOf(cause)), since: 5 });
-  const loaded = runFromRow<Run>(row);
+  const loaded = runFromStore(JSON.parse(JSON.stringify(changesToStore(run, undefined))));
   expect(withPhase(loaded, status, 9)).toBe(loaded);
 });

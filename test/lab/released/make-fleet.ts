@@ -8,7 +8,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rm
 import { dirname, join } from "node:path";
 import { expect } from "vitest";
 import type { EventList } from "../../../shared/api/fleet.ts";
-import { type JsonObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { type JsonObject, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { startFakeRegistry } from "../../cli/build/fake-registry.ts";
 import { PostgresServer, program } from "../../contract/store/postgres-server.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -23,7 +23,7 @@ import { eventually, FleetStory } from "./fleet-story.ts";
 import { startReceivers } from "./receivers.ts";
 import { fleetIn } from "./stored-fleet.ts";
 
-const RELEASE = "0.11.0";
+const RELEASE = "0.12.0";
 const ARCHIVE = join(import.meta.dirname, `../../golden/released/${RELEASE}.tar.gz`);
 const ONLINE = ["s-1", "s-2", "s-3"];
 const SITES = [...ONLINE, "s-4", "ship"];
@@ -112,6 +112,9 @@ async function play(): Promise<void> {
   await loseLinkDuringUpdate();
   await failInOneRollout();
   await loseAService();
+  await revertABundle();
+  await releaseWithDefaults();
+  await releaseGeneratedFiles();
 
   await release("pos", "1.2.0", "24h");
   await approve("pos@1.2.0");
@@ -154,6 +157,60 @@ async function loseAService(): Promise<void> {
     if (version === "1.0.0") await story.runIs("scale-1", "completed");
   }
   await story.isHeldBy("scale-2", "losses");
+}
+
+async function revertABundle(): Promise<void> {
+  for (const [index, version] of ["1.0.0", "1.1.0", "1.2.0"].entries()) {
+    writeBundle("cards", version);
+    writeRollout("cards", { bundle: "cards", version, sites: "{ region: north }", waves: "[{ name: all }]" });
+    await run(`skerry release cards --version ${version} --delegate`);
+    await story.runs(["s-1"], "cards", `${version} spring`);
+    await story.runIs(`cards-${index + 1}`, "completed");
+  }
+  await run("skerry revert cards --to 1.0.0 --reason wrong");
+  await story.runs(["s-1"], "cards", "1.0.0 spring");
+}
+
+/** The bundle.yaml of `doors` leaves out all that has a default. Its last run brings only a value. */
+async function releaseWithDefaults(): Promise<void> {
+  const keys = { bundle: "doors", sites: "{ shop: ours }", waves: "[{ name: all }]" };
+  for (const [index, version] of ["1.0.0", "1.1.0"].entries()) {
+    write(
+      "fleet/bundles/doors/bundle.yaml",
+      `kind: BundleSource/v1
+name: doors
+version: ${version}
+content: { manifests: manifests }
+scope: [{ sites: {} }]
+variables: { SEASON: { default: none, enum: [none, spring, summer], settable: hub } }
+`,
+    );
+    write("fleet/bundles/doors/manifests/app.yaml", manifestsWithSettings("doors", version, `\${SEASON}`));
+    writeRollout("doors", { ...keys, version });
+    await run(`skerry release doors --version ${version} --delegate`);
+    await story.runs(["s-1", "s-3"], "doors", `${version} spring`);
+    await story.runIs(`doors-${index + 1}`, "completed");
+  }
+  writeRollout("doors", { ...keys, version: "1.1.0", waves: "[{ name: all, soak: 24h }]" });
+  fleet.edit("fleet/rollouts/doors.yaml", (text) => text.replace("SEASON: spring", "SEASON: summer"));
+  await run("git commit --all --message Summer");
+  await run("git push");
+  await story.runs(["s-1", "s-3"], "doors", "1.1.0 summer");
+}
+
+/** `skerry release` writes the bundle.yaml and the rollout file of `labels`. */
+async function releaseGeneratedFiles(): Promise<void> {
+  write("fleet/bundles/labels/manifests/app.yaml", manifestsWithSettings("labels", "0.1.0", "spring"));
+  await run("skerry release labels --delegate");
+  await story.runs(["s-1"], "labels", "0.1.0 spring");
+}
+
+/** The Deployment reads a ConfigMap, so its Pods depend on `restartOnChange`. */
+function manifestsWithSettings(bundle: string, version: string, season: string): string {
+  return `${manifestsOf(bundle, version, season)}          envFrom: [{ configMapRef: { name: settings } }]
+---
+{ apiVersion: v1, kind: ConfigMap, metadata: { name: settings, namespace: ${bundle} }, data: { LANGUAGE: de } }
+`;
 }
 
 /** `s-4` goes offline while it verifies one version, and runs another one that is then reverted. */
@@ -265,28 +322,12 @@ health: { holdFor: ${holdFor}, deadline: ${failsInSouth ? "30s" : "1h"} }
 imageMirror: { platforms: [linux/amd64, linux/arm64] }
 variables: { SEASON: { default: none, enum: [none, spring, summer], settable: hub } }
 ${hasSecret ? "secretVariables: [PASSWORD]" : ""}
+${bundle === "cards" ? "floor: 30d" : ""}
 ${bundle === "menu" ? "rollouts: [menu, menu-south]" : ""}
 ${failsInSouth ? "overlays: [{ sites: { region: south }, patch: south.yaml }]" : ""}
 `,
   );
-  write(
-    `fleet/bundles/${bundle}/manifests/app.yaml`,
-    `{ apiVersion: v1, kind: Namespace, metadata: { name: ${bundle} } }
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: app, namespace: ${bundle} }
-spec:
-  selector: { matchLabels: { app: ${bundle} } }
-  template:
-    metadata: { labels: { app: ${bundle} } }
-    spec:
-      containers:
-        - name: app
-          image: ${registry.host}/app:1@${IMAGE.digest}
-          env: [{ name: VERSION, value: "${version}" }, { name: SEASON, value: "\${SEASON}" }]
-`,
-  );
+  write(`fleet/bundles/${bundle}/manifests/app.yaml`, manifestsOf(bundle, version, `\${SEASON}`));
   if (failsInSouth) write("fleet/bundles/menu/south.yaml", NEVER_READY);
   if (bundle === "stock") write("fleet/bundles/stock/manifests/db.yaml", DATABASE);
   if (bundle === "scale")
@@ -300,6 +341,24 @@ metadata: { name: db, namespace: ${bundle} }
 stringData: { password: "\${PASSWORD}" }
 `,
   );
+}
+
+function manifestsOf(bundle: string, version: string, season: string): string {
+  return `{ apiVersion: v1, kind: Namespace, metadata: { name: ${bundle} } }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: app, namespace: ${bundle} }
+spec:
+  selector: { matchLabels: { app: ${bundle} } }
+  template:
+    metadata: { labels: { app: ${bundle} } }
+    spec:
+      containers:
+        - name: app
+          image: ${registry.host}/app:1@${IMAGE.digest}
+          env: [{ name: VERSION, value: "${version}" }, { name: SEASON, value: "${season}" }]
+`;
 }
 
 async function startHub(): Promise<void> {
@@ -339,10 +398,10 @@ async function joinSites(): Promise<void> {
     "spring.csv",
     `site,bundles,ring,region,shop,displayName
 s-1,*,lab,north,ours,Kiel Harbour
-s-2,*,rest,west,theirs,Bottling plant
+s-2,pos signage,rest,west,theirs,Bottling plant
 s-3,*,rest,south,ours,Passau Station
 s-4,kiosk printer,east,east,theirs,Cottbus Market
-ship,*,rest,sea,theirs,MS Skerry
+ship,pos signage,rest,sea,theirs,MS Skerry
 `,
   );
   write("spare.csv", "site,bundles,ring\ns-5,*,rest\n");
@@ -396,20 +455,26 @@ async function store(): Promise<void> {
 
 /** Returns the objects that Skerry has created in a cluster, by their paths. */
 async function objectsOf(site: string): Promise<Record<string, JsonObject>> {
-  const ours = ["s-1", "s-3"].includes(site) ? ["dns", "menu", "stock", ...(site === "s-1" ? ["scale"] : [])] : [];
-  const namespaces = [...(site === "s-4" ? ["kiosk", "printer"] : ["pos", "signage", ...ours]), "skerry-system"];
-  const paths = namespaces.map((name) => `/api/v1/namespaces/${name}`);
-  for (const name of namespaces) {
+  const paths: string[] = [];
+  for (const { metadata } of await itemsAt(site, "/api/v1/namespaces")) {
+    const { name } = metadata;
+    if (name === "default" || name.startsWith("kube-")) continue;
+    paths.push(`/api/v1/namespaces/${name}`);
+    const coreKinds = ["secrets", "services", "persistentvolumeclaims", "configmaps"];
     const lists = [
-      ...["secrets", "services", "persistentvolumeclaims"].map((kind) => `/api/v1/namespaces/${name}/${kind}`),
+      ...coreKinds.map((kind) => `/api/v1/namespaces/${name}/${kind}`),
       ...["deployments", "statefulsets"].map((kind) => `/apis/apps/v1/namespaces/${name}/${kind}`),
     ];
     for (const list of lists) {
-      const items = objectsAt(await story.kube(site, "GET", list), "items");
-      paths.push(...items.map((item) => `${list}/${objectAt(item, "metadata")["name"]}`));
+      const names = (await itemsAt(site, list)).map((item) => item.metadata.name);
+      paths.push(...names.filter((each) => each !== "kube-root-ca.crt").map((each) => `${list}/${each}`));
     }
   }
   return Object.fromEntries(await Promise.all(paths.map(async (path) => [path, await story.kube(site, "GET", path)])));
+}
+
+async function itemsAt(site: string, path: string): Promise<KubeObject[]> {
+  return objectsAt(await story.kube(site, "GET", path), "items") as KubeObject[];
 }
 
 /** `migrate` marks its source as moved, so it gets a copy of the hub's data. */

@@ -1,8 +1,12 @@
 /**
  * The hub's database schema. It is written as strings, because the hub ships as bundled files. A
  * released migration never changes, so a change to the schema is a new entry in `MIGRATIONS`. Runs,
- * sites and assignment sets are stored as JSON, because the hub always reads them whole.
+ * sites and assignment sets are stored as JSON, because the hub always reads them whole. The hub
+ * converts nothing when it reads a row, so a change to that JSON needs a migration too.
  */
+import type { Migration } from "../../../shared/database/migrations.ts";
+import { toPresentModel } from "./present-model.ts";
+
 const SCHEMA = `
 CREATE TABLE meta (
   only INTEGER PRIMARY KEY CHECK (only = 1),
@@ -183,13 +187,13 @@ CREATE TABLE IF NOT EXISTS freezes (
 
 /**
  * The column holds a list of `PastRequest` as JSON. From this schema on, runs are stored as facts,
- * which earlier hubs cannot read. See `hub/old-releases/stores/earlier-releases.ts`.
+ * which earlier hubs cannot read. See `runs-as-facts.ts`.
  */
 const REQUESTS = "ALTER TABLE meta ADD COLUMN requests TEXT;";
 
 /**
- * The column is 1 until a hub has converted the facts that an earlier release stored. It is part of
- * the content, so it survives a restore or a move that happens before the hub's first start.
+ * The column is not 0 until a hub has run `first-start/finish-upgrade.ts`. It is part of the
+ * content, so it survives a restore or a move that happens before the hub's first start.
  */
 const UNCONVERTED = `
 ALTER TABLE meta ADD COLUMN unconverted INTEGER NOT NULL DEFAULT 0;
@@ -228,7 +232,7 @@ CREATE TABLE IF NOT EXISTS crashes (
 
 /**
  * From this schema on, a run can inherit from a deleted file, and a rollout can end. Earlier hubs
- * would misread both. See `hub/old-releases/upgrade-deleted-files.ts`.
+ * would misread both. See `first-start/deleted-files.ts`.
  */
 const DELETED_FILES = "UPDATE meta SET unconverted = 2 WHERE unconverted = 0 AND EXISTS (SELECT 1 FROM runs);";
 
@@ -240,7 +244,7 @@ CREATE TABLE IF NOT EXISTS trouble (
 ) STRICT;
 `;
 
-/** From 0.10.0 on, more sites catch up. See `hub/old-releases/upgrade-waits.ts`. */
+/** From 0.10.0 on, more sites catch up. See `first-start/upgrade-waits.ts`. */
 const VERSION_0_10 = "UPDATE meta SET unconverted = 3 WHERE unconverted = 0 AND EXISTS (SELECT 1 FROM runs);";
 
 /** The table holds the faults that have ended. `at` is the end, and `bundle` may be empty. */
@@ -264,14 +268,11 @@ const VERSION_0_11 = "";
 /** A hub of 0.11.0 would misread the runs of 0.12.0, so it must refuse this schema. */
 const VERSION_0_12 = "";
 
-/** A hub of 0.12.0 would misread the runs of 0.13.0, so it must refuse this schema. */
-const VERSION_0_13 = "";
-
 /** The index is the number in the column `unconverted`. */
 export const STORED_BEFORE = [undefined, "0.6.0", "0.7.0", "0.10.0"] as const;
 
 /** The migrations in order. A file's `user_version` says how many of them have been applied. */
-export const MIGRATIONS: readonly string[] = [
+export const MIGRATIONS: readonly Migration[] = [
   SCHEMA,
   RESTORED,
   JOINS,
@@ -292,5 +293,5 @@ export const MIGRATIONS: readonly string[] = [
   FAULTS,
   VERSION_0_11,
   VERSION_0_12,
-  VERSION_0_13,
+  toPresentModel,
 ];

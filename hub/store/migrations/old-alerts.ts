@@ -1,6 +1,6 @@
-import { ownValue } from "../../shared/own-value.ts";
-import { DEPENDENCY_TEXT } from "../../shared/texts/dependency-text.ts";
-import { type Alert, type AlertState, severityOf } from "../store/alert-state.ts";
+import { ownValue } from "../../../shared/own-value.ts";
+import { DEPENDENCY_TEXT } from "../../../shared/texts/dependency-text.ts";
+import { type Alert, type AlertState, severityOf } from "../alert-state.ts";
 
 /** Hubs before 0.11.0 stored the subjects of an alert, but neither its causes nor its title. */
 type OldAlert = Pick<Alert, "id" | "kind" | "since" | "total" | "changedAt" | "endedAt" | "sent"> & {
@@ -10,10 +10,10 @@ type OldAlert = Pick<Alert, "id" | "kind" | "since" | "total" | "changedAt" | "e
   openedAt?: number;
 };
 
+export type OldAlertState = Omit<AlertState, "alerts"> & { alerts: readonly (Alert | OldAlert)[] };
+
 /** An old alert keeps its id and its labels, so its receivers do not take it for a new one. */
-export function alertsFromRow(
-  state: Omit<AlertState, "alerts"> & { alerts: readonly (Alert | OldAlert)[] },
-): AlertState {
+export function withPresentAlerts(state: OldAlertState): AlertState {
   return { ...state, alerts: state.alerts.map((alert) => ("faults" in alert ? alert : converted(alert))) };
 }
 
