@@ -42,16 +42,14 @@ export function endOfMinute(now: number): number {
 
 /** Adds the days of history, which end before the site got the version at `exposedAt`. */
 export function withHistory(period: Period, exposedAt: number): Hours {
-  const { until, gaps } = period;
-  const [start, first] = [startOf(period), Math.max(1, Math.ceil((until - exposedAt) / DAY_MS))];
-  const wasWatched = (day: number): boolean =>
-    2 * overlap(gaps, start - day * DAY_MS, until - day * DAY_MS) <= until - start;
-  return { ...period, days: Array.from({ length: HISTORY_DAYS }, (_, index) => first + index).filter(wasWatched) };
+  const first = firstDayBefore(exposedAt, period);
+  const days = Array.from({ length: HISTORY_DAYS }, (_, index) => first + index);
+  return { ...period, days: days.filter((day) => wasWatched(period, day)) };
 }
 
 /** `spans` are the site's trouble of one kind. */
-export function measureDowntime({ trouble }: Site, spans: readonly Span[], hours: Hours): Downtime {
-  const knownDays = (startOf(hours) - (trouble?.since ?? Number.POSITIVE_INFINITY)) / DAY_MS;
+export function measureDowntime(site: Site, spans: readonly Span[], hours: Hours): Downtime {
+  const knownDays = knownDaysOf(site, hours);
   const days: number[] = [];
   let daysWithTrouble = 0;
   // This runs for each site of the fleet, so it builds only one list.
@@ -61,10 +59,32 @@ export function measureDowntime({ trouble }: Site, spans: readonly Span[], hours
     days.push(amount);
     if (amount > 0) daysWithTrouble += 1;
   }
+  const amount = addUp(spans, hours);
   const hasHabit = daysWithTrouble > 0 && 2 * daysWithTrouble >= days.length;
-  const usual = hasHabit ? (days.toSorted((a, b) => a - b)[days.length >> 1] as number) : 0;
-  const beyondUsual = (amount: number): number => Math.max(0, amount - usual);
-  return { usual, unusual: beyondUsual(addUp(spans, hours)), past: hasHabit ? days.map(beyondUsual) : days };
+  if (!hasHabit) return { usual: 0, unusual: amount, past: days };
+
+  const sorted = days.toSorted((a, b) => a - b);
+  const usual = sorted[days.length >> 1] as number;
+  // An earlier day is measured against the median of the other days, as the period is. Otherwise a
+  // history of one or two days could never show unusual downtime.
+  const usualOnOtherDays = days.length === 1 ? 0 : (sorted[(days.length - 1) >> 1] as number);
+  return {
+    usual,
+    unusual: Math.max(0, amount - usual),
+    past: days.map((each) => Math.max(0, each - usualOnOtherDays)),
+  };
+}
+
+/**
+ * A site that got the version later than a wave, or still lacks it, has newer days of history than
+ * the wave's `hours` name. Returns up to `limit` of these days.
+ */
+export function gatheredDays(site: Site, hours: Hours, exposedAt: number, limit: number): number[] {
+  const lastDay = Math.min(knownDaysOf(site, hours), (hours.days[0] ?? Number.POSITIVE_INFINITY) - 1);
+  const days: number[] = [];
+  for (let day = firstDayBefore(exposedAt, hours); day <= lastDay && days.length < limit; day += 1)
+    if (wasWatched(hours, day)) days.push(day);
+  return days;
 }
 
 /** Returns the downtime in the period, or in the same hours so many days earlier. */
@@ -84,6 +104,22 @@ export function addUp(spans: readonly Span[], period: Period, daysEarlier = 0): 
 export function isWithin(span: Span, { from, until, windowMs }: Period, shift = 0): boolean {
   const since = span[0] + shift;
   return since >= from && since <= until && since + span[1] > until - windowMs;
+}
+
+function firstDayBefore(exposedAt: number, { until }: Period): number {
+  return Math.max(1, Math.ceil((until - exposedAt) / DAY_MS));
+}
+
+/** Says for how many days before the period the site's record reaches back. */
+function knownDaysOf({ trouble }: Site, period: Period): number {
+  return (startOf(period) - (trouble?.since ?? Number.POSITIVE_INFINITY)) / DAY_MS;
+}
+
+function wasWatched(period: Period, daysEarlier: number): boolean {
+  const { until, gaps } = period;
+  const start = startOf(period);
+  const shift = daysEarlier * DAY_MS;
+  return 2 * overlap(gaps, start - shift, until - shift) <= until - start;
 }
 
 function startOf({ from, until, windowMs }: Period): number {

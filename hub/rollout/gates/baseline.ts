@@ -1,14 +1,14 @@
 /** Measures what the sites of a wave are compared with: the fleet's past, and the other sites. */
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
-import { type Hours, measureDowntime } from "../../fleet/downtime.ts";
+import { addUp, gatheredDays, HISTORY_DAYS, type Hours, measureDowntime } from "../../fleet/downtime.ts";
 import { stateSince } from "../../fleet/outages.ts";
 import type { Fleet, Site, TroubleKind } from "../../fleet/site.ts";
 import { bundleOfKind, lastsSince, troubleOf } from "../../fleet/trouble-record.ts";
 import { itemOf } from "../facts/evidence.ts";
 import type { Run } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
-import type { Baseline, Other } from "./comparison.ts";
+import { type Baseline, hasHistory, type Other } from "./comparison.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -20,7 +20,10 @@ export function baselineOf(kind: TroubleKind, hours: readonly Hours[], run: Run,
   const bundle = bundleOfKind(kind);
   const past: number[] = [];
   const others: Other[] = [];
-  let [sites, siteDays] = [0, 0];
+  let sites = 0;
+  let daysBeforeWave = 0;
+  let daysGathered = 0;
+  let hasWeek = false;
   for (const { id, site, retired } of fleet.values()) {
     if (retired || site.report === null || site.report.imported) continue;
     if (bundle !== undefined && itemOf(site, bundle) === undefined) continue;
@@ -34,9 +37,18 @@ export function baselineOf(kind: TroubleKind, hours: readonly Hours[], run: Run,
     const spans = (all.at(-1)?.[0] ?? 0) < exposedAt ? all : all.filter(([start]) => start < exposedAt);
     const measured = measureDowntime(site, spans, own);
     sites += 1;
-    siteDays += measured.past.length;
+    daysBeforeWave += measured.past.length;
     for (const amount of measured.past) if (amount > 0) past.push(amount);
     if (exposedAt <= own.from || isUpdatedElsewhere(site, progress, run.target, own.from)) continue;
+    // A run that began with less than a week of history fills the week with what the hub has seen
+    // since. The wave's own sites lack such days, so on both sides they do not change `usual`.
+    const gathered = gatheredDays(site, own, exposedAt, HISTORY_DAYS - measured.past.length);
+    daysGathered += gathered.length;
+    hasWeek ||= measured.past.length + gathered.length === HISTORY_DAYS;
+    for (const day of gathered) {
+      const unusual = addUp(spans, own, day) - measured.usual;
+      if (unusual > 0) past.push(unusual);
+    }
     others.push({
       exposedAt,
       downtime: measured.unusual,
@@ -45,8 +57,9 @@ export function baselineOf(kind: TroubleKind, hours: readonly Hours[], run: Run,
   }
   return {
     past: past.toSorted((a, b) => b - a),
-    siteDays,
+    siteDays: daysBeforeWave + daysGathered,
     sites,
+    isLearning: !hasWeek && !hasHistory({ siteDays: daysBeforeWave, sites }),
     others,
     resolution: hours[0]?.unit === "breaks" ? 0 : MINUTE_MS,
   };

@@ -7,6 +7,8 @@ import { HISTORY_DAYS } from "../../fleet/downtime.ts";
 
 /** The version is suspect if everyday trouble explains what has happened less often than this. */
 export const SUSPECT_BELOW = 1 / 300;
+/** A few days may have been unusually rough ones, so the hub doubts a version sooner then. */
+const SUSPECT_WHILE_LEARNING = 1 / 150;
 /** Even a calm fleet has some trouble. A hub that has not watched its fleet yet assumes more. */
 const MIN_SHARE = 0.000_2;
 const SHARE_WITHOUT_HISTORY = 0.001;
@@ -33,6 +35,8 @@ export interface Baseline {
   /** Counts the days of history of all `sites` together. */
   siteDays: number;
   sites: number;
+  /** Is true if the wave began without history, and the hub has not gathered a week of it yet. */
+  isLearning: boolean;
   others: readonly Other[];
   /** Amounts that differ by no more than this are equal. */
   resolution: number;
@@ -48,8 +52,12 @@ export interface Evidence {
   others: { unhealthy: number; of: number };
 }
 
-export function hasHistory({ siteDays, sites }: Baseline): boolean {
+export function hasHistory({ siteDays, sites }: Pick<Baseline, "siteDays" | "sites">): boolean {
   return siteDays > 0 && 2 * siteDays >= sites;
+}
+
+export function withoutHistory(baseline: Baseline): Baseline {
+  return { ...baseline, past: [], siteDays: 0 };
 }
 
 /** Is false if no fleet could be so calm that this many troubled sites are evidence. */
@@ -67,6 +75,7 @@ export function strongestEvidence(
   { sites, isAlone }: { sites: number; isAlone: boolean },
   baseline: Baseline,
 ): Evidence | undefined {
+  const suspectBelow = baseline.isLearning && hasHistory(baseline) ? SUSPECT_WHILE_LEARNING : SUSPECT_BELOW;
   let strongest: Evidence | undefined;
   // One outage can hit thousands of sites, so each count is a tenth above the last one.
   let nextCount = 1;
@@ -75,11 +84,11 @@ export function strongestEvidence(
     if (troubled[count]?.downtime === downtime || (count < nextCount && count < troubled.length)) continue;
     if (count === 1 && !isAlone && (hasHistory(baseline) || !lasts)) continue;
     nextCount = count * 1.1;
-    const limit = strongest?.chance ?? SUSPECT_BELOW;
+    const limit = strongest?.chance ?? suspectBelow;
     if (binomialTail(count, sites, usualShareOf(downtime, baseline)) > limit) continue;
     const evidence = evidenceOf(troubled.slice(0, count), sites, baseline);
     // Of several equal chances, the one with the most sites tells people the most.
-    if (evidence.chance < SUSPECT_BELOW && evidence.chance <= limit) strongest = evidence;
+    if (evidence.chance < suspectBelow && evidence.chance <= limit) strongest = evidence;
   }
   return strongest;
 }

@@ -6,7 +6,15 @@ import { itemOf } from "../facts/evidence.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
 import { isWayOut } from "../model/run.ts";
 import { baselineOf } from "./baseline.ts";
-import { type Evidence, evidenceOf, hasHistory, mayBeSuspect, sparesOthers, strongestEvidence } from "./comparison.ts";
+import {
+  type Evidence,
+  evidenceOf,
+  hasHistory,
+  mayBeSuspect,
+  sparesOthers,
+  strongestEvidence,
+  withoutHistory,
+} from "./comparison.ts";
 import type { GateInput } from "./gate.ts";
 import { type Exposed, exposedSites, type TroubledSite, troubledSites } from "./wave-downtime.ts";
 import { quorumOf } from "./wave-gate.ts";
@@ -112,7 +120,13 @@ function compareKind(
   // A small fleet and a new hub have too little to compare with, so the first wave decides there.
   const hitsFirstWave = wave === 0 && coversFirstWave(lasting.length, of, input) && sparesOthers(lasting, baseline);
   const evidence = hitsFirstWave ? evidenceOf(lasting, of, baseline) : strongestEvidence(troubled, size, baseline);
-  if (evidence === undefined) return null;
+  if (evidence === undefined) {
+    // Less than a week of history is too little to excuse lasting trouble at the very first sites.
+    if (input.open > 0 || !baseline.isLearning) return null;
+    const doubt = strongestEvidence(lasting, size, withoutHistory(baseline));
+    if (doubt === undefined) return null;
+    return { ...subject, ...doubt, sites: lasting.slice(0, doubt.count), of, isCertain: false, hasHistory: false };
+  }
 
   const isOwn = bundleOfKind(kind) === run.target.bundle;
   const left = baseline.others.filter(({ exposedAt }) => exposedAt === Number.POSITIVE_INFINITY).length;

@@ -32,13 +32,17 @@ export function describeTrouble(reason: Described, version: string): string {
 /**
  * For example: `That happened to 1 of 282 other sites, and normally happens to 1 site in 200`.
  */
-export function describeBaseline({ others, usualOneIn }: Compared): string | null {
+export function describeBaseline({ kind, others, usualOneIn }: Compared & Pick<Reason, "kind">): string | null {
   const [unhealthy, usual] = [others?.unhealthy, usualOneIn].map((count) => count?.toLocaleString("en"));
   const parts = [
     others !== undefined && others.of > 0 && `happened to ${unhealthy} of ${formatCount(others.of, "other site")}`,
     usual !== undefined && `normally happens to 1 site in ${usual}`,
   ].filter(Boolean);
-  return parts.length === 0 ? null : `That ${parts.join(", and ")}`;
+  const sentences = parts.length === 0 ? [] : [`That ${parts.join(", and ")}`];
+  // A person with a limited role sees no figures of the comparison, not even `others`.
+  if (kind === "suspect" && others !== undefined && usualOneIn === undefined)
+    sentences.push("The hub has too little history of this fleet to tell whether that is usual");
+  return sentences.length === 0 ? null : sentences.join(". ");
 }
 
 /** The comparison is about the whole fleet. Returns null if the person sees all of it. */

@@ -192,6 +192,9 @@
     - rule: One of three sites is enough for it
       when: north names v2 three-soaking, sites follow, a sees base unhealthy
       expect: { north is held by: suspect soaking }
+    - rule: The run says that the hub has too little history
+      when: north names v2 three-soaking, sites follow, a sees base unhealthy
+      expect: { north says: /That happened to 0 of 3 other sites. The hub has too little history of this fleet/ }
     - rule: One restart is nothing there
       when: north names v2 three-soaking, sites follow, each of abc restarts
       expect: { north is held by: soaking }

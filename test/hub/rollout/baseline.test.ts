@@ -58,3 +58,36 @@ it("the past has the downtime in the same hours of seven earlier days", () => {
   });
   expect(past).toEqual([30 * MINUTE, 10 * MINUTE]);
 });
+
+/** The hub began to watch an hour before the canary got the version, which was five days ago. */
+function baselineOfNewHub(other: SiteFacts): Baseline {
+  const watched = 5 * DAY + HOUR;
+  const canary = { ...updated([["silence", DAY + 60, DAY + 15]], { updatedAt: ago(5 * DAY) }), watched };
+  const input = gateInput({ canary, other: { ...other, watched } }, { run: { startedAt: ago(5 * DAY) } });
+  const hours = exposedSites(0, false, input).map((each) => each.hours);
+  return baselineOf("silence", hours, input.run, input.fleet);
+}
+
+const TWO_OUTAGES = [
+  ["silence", 3 * DAY + 60, 3 * DAY + 50],
+  ["silence", DAY + 60, DAY + 30],
+] as const;
+
+it("a run that began without history gains the days of the sites that lack the version", () => {
+  expect(baselineOfNewHub({ trouble: TWO_OUTAGES })).toMatchObject({ siteDays: 4, past: [30 * MINUTE, 10 * MINUTE] });
+});
+
+it("it gains no day on which a site had the version, from this run or from another", () => {
+  const later = updated(TWO_OUTAGES, { wave: 1, updatedAt: ago(2 * DAY - HOUR) });
+  expect(baselineOfNewHub(later)).toMatchObject({ siteDays: 3, past: [10 * MINUTE] });
+  expect(baselineOfNewHub({ runs: VERSION, trouble: TWO_OUTAGES })).toMatchObject({ siteDays: 0, past: [] });
+});
+
+it.each([
+  [1, [30]],
+  [2, [20]],
+])("a history of %i days can show unusual downtime", (days, minutes) => {
+  const trouble = [["silence", 2 * DAY + 60, 2 * DAY + 50] as const, ["silence", DAY + 60, DAY + 30] as const];
+  const { past } = baselineWith({ trouble, watched: days * DAY + 4 * HOUR });
+  expect(past).toEqual(minutes.map((each) => each * MINUTE));
+});

@@ -44,7 +44,7 @@ function troubled(...downtimes: number[]): Troubled[] {
 /** The other sites have these downtimes, and the fleet has a week of history. */
 function baselineOf(downtimes: readonly number[], past: readonly number[] = []): Baseline {
   const others = downtimes.map((downtime) => ({ downtime, exposedAt: Number.POSITIVE_INFINITY, lasts: downtime > 0 }));
-  return { past, siteDays: 7 * 300, sites: 300, others, resolution: MINUTE };
+  return { past, siteDays: 7 * 300, sites: 300, isLearning: false, others, resolution: MINUTE };
 }
 
 const CANARY = { sites: 15, isAlone: false };
@@ -76,6 +76,22 @@ it.each([
   );
   // The manual promises 1 in 300, which would be 5 of these outages.
   expect(outages.filter(Boolean).length).toBeLessThanOrEqual(10);
+});
+
+it.each([
+  [95, "explains", false],
+  [80, "does not explain", true],
+])("an outage of %i minutes at all other sites %s one of 100 minutes in the wave", (minutes, _, isSuspect) => {
+  const wave = troubled(...Array(15).fill(100 * MINUTE));
+  const evidence = strongestEvidence(wave, CANARY, baselineOf(Array(285).fill(minutes * MINUTE)));
+  expect(evidence !== undefined).toBe(isSuspect);
+});
+
+/** Two of 15 sites have a chance of about 1 in 200 if 0.7 % of the sites usually have as much. */
+it("a hub that is still gathering its first week doubts a version sooner", () => {
+  const baseline = baselineOf([], Array(14).fill(HOUR));
+  expect(strongestEvidence(troubled(HOUR, HOUR), CANARY, baseline)).toBeUndefined();
+  expect(strongestEvidence(troubled(HOUR, HOUR), CANARY, { ...baseline, isLearning: true })?.count).toBe(2);
 });
 
 it("a hub with one day of history is as strict as one with a week", () => {

@@ -4,7 +4,7 @@ import type { GateInput } from "../../../hub/rollout/gates/gate.ts";
 import { reasonsAgainstEnd } from "../../../hub/rollout/gates/gate-list.ts";
 import type { Reason } from "../../../hub/rollout/model/reason.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
-import { ago, gateInput, HOUR, many, NOW, type Sites, updated } from "./gate-input.ts";
+import { ago, DAY, gateInput, HOUR, many, NOW, type Sites, updated } from "./gate-input.ts";
 import { specOf } from "./samples.ts";
 import { SETTINGS } from "./tables/vocabulary.ts";
 
@@ -19,6 +19,22 @@ function judge(input: GateInput): { run: Run; reasons: readonly Reason[] } {
 function firstReason(input: GateInput): Reason | undefined {
   return judge(input).reasons[0];
 }
+
+it.each([
+  ["holds the first wave during the hub's first week", { days: 3, open: 0 }, true],
+  ["holds nothing after that week", { days: 8, open: 0 }, false],
+  ["holds no later wave once the hub has a day of history", { days: 3, open: 1 }, false],
+])("in a run that began without history, lasting trouble at one site %s", (_, { days, open }, isSuspect) => {
+  const watched = days * DAY + HOUR;
+  const progress = { updatedAt: ago(days * DAY) };
+  const sites = {
+    broken: { ...updated([["bundle base", days * DAY - HOUR]], progress), watched },
+    ...many(2, "lab", { ...updated([], progress), watched }),
+    ...many(30, "other", { watched }),
+  };
+  const { reasons } = judge(gateInput(sites, { open, run: { startedAt: ago(days * DAY) } }));
+  expect(reasons.some(({ kind }) => kind === "suspect")).toBe(isSuspect);
+});
 
 describe("the reason for which a suspect run waits", () => {
   it("lists the sites by name, and has the exact length of an outage that has ended", () => {
