@@ -8,6 +8,7 @@ import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import { lineEndingWarnings } from "../build/checks/work-tree.ts";
 import { requireDelegation } from "../build/history-position.ts";
+import { changedSources } from "../checkout/draft.ts";
 import { editYaml, withVersion } from "../checkout/edit-yaml.ts";
 import { printNextRoot, rootPaths } from "../checkout/extend-root.ts";
 import { rolloutRule } from "../checkout/half-signed.ts";
@@ -128,7 +129,8 @@ function printVersion({ context, dryRun }: SigningContext, plan: ReleasePlan, re
 async function printRollouts(signing: SigningContext, plan: ReleasePlan, { toSign }: ReleaseReview): Promise<void> {
   const { context } = signing;
   const { version, draft } = plan;
-  await printCommit(signing, [...draft.paths, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits);
+  const sources = await changedSources(signing.checkout, draft);
+  await printCommit(signing, [...sources, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits);
   for (const rollout of plan.outdated) {
     const { file, deployed, written } = rollout;
     context.print(`roll out with ${file}: ${deployed ?? "new"} -> ${version}`);
