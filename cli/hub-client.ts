@@ -19,10 +19,12 @@ import type { KnownAnswer, KnownRequest } from "../shared/api/known.ts";
 import type { LoginAnswer, loginCode } from "../shared/api/login.ts";
 import type { LogList, LogRequest } from "../shared/api/logs.ts";
 import type { AuditList } from "../shared/api/people.ts";
+import { isOlderRelease, VERSION_HEADER } from "../shared/api/releases.ts";
 import type { RepairAnswer, RepairBody } from "../shared/api/repair.ts";
 import {
   type FleetVerbAnswer,
   fleetVerbAnswer,
+  meView,
   type ProblemCode,
   problem,
   type SiteVerbAnswer,
@@ -44,6 +46,7 @@ import { proxyFor } from "../shared/http/proxy.ts";
 import type { Visit } from "../shared/messages/drive.ts";
 import type { FleetVerb, SiteVerb } from "../shared/run-verbs.ts";
 import { shellLine } from "../shared/shell-line.ts";
+import { VERSION } from "../shared/version.ts";
 import type { CliContext } from "./context.ts";
 import { withDetails } from "./error-details.ts";
 import { gitTextOrNull } from "./git/run-git.ts";
@@ -62,8 +65,6 @@ const ANSWER_MAX_BYTES = 256 * 1024 * 1024;
 const PROBLEM_MAX_BYTES = 64 * 1024;
 const EVENTS_PER_PAGE = 500;
 const UNAUTHORIZED = [401, 403];
-/** Matches the answer of a hub to a path that it does not know. */
-const NO_ROUTE = /^there is (?:nothing at |no verb \S+ for a site)/;
 const UNTRUSTED =
   "run this in the fleet repository, and let --hub be the address in its root, which pins the certificate";
 
@@ -102,6 +103,7 @@ export class HubClient {
   readonly #closing = new AbortController();
   #candidates: Promise<Candidate[]> | undefined;
   #connection: Promise<Connection> | undefined;
+  #isNewEnough = false;
   /**
    * After the first answer, this is when the certificate of the hub or its proxy expires, in ms.
    */
@@ -133,7 +135,6 @@ export class HubClient {
     return hasLogin || (this.#options.hub ?? this.#context.env["SKERRY_HUB"]) !== undefined;
   }
 
-  /** Throws `unsupported` if the hub is too old to have this route. */
   get<T>(schema: z.ZodMiniType<T>, path: string, query: Readonly<Record<string, string | undefined>> = {}): Promise<T> {
     const given = Object.entries(query).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
     return this.#request(schema, given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`);
@@ -166,7 +167,6 @@ export class HubClient {
   async fleet(bundle?: string): Promise<FleetExport> {
     const { fleetExport } = await import("../shared/api/fleet-export.ts");
     const parts = { with: "scope", health: "true", timing: "true", steps: "true", choice: "true" };
-    // Hubs before 0.9.0 ignore `bundle`, and say what the sites run of all bundles.
     return this.get(fleetExport, "/api/v1/fleet/export", { ...parts, bundle });
   }
 
@@ -174,10 +174,7 @@ export class HubClient {
     return this.#request(fleetView, "/api/v1/fleet");
   }
 
-  /**
-   * Returns events, newest first. `before` is `next` from the previous page. Hubs of version 0.1.0
-   * refuse `since` with the error `usage`, and hubs before 0.8.0 refuse `until`.
-   */
+  /** Returns events, newest first. `before` is `next` from the previous page. */
   events({ site, since, until, before }: EventQuery): Promise<EventList> {
     const page = { limit: String(EVENTS_PER_PAGE), before: before?.toString() };
     return this.get(eventList, "/api/v1/events", { site, since, until, ...page });
@@ -190,10 +187,7 @@ export class HubClient {
     return this.#request(auditList, `/api/v1/audit?limit=1000${query}`);
   }
 
-  /**
-   * With a `commit` of `main`, the answer says whether the hub has read that commit. Hubs before
-   * 0.3.0 ignore the rest of the query, and send all runs. Hubs before 0.12.0 ignore `phase`.
-   */
+  /** With a `commit` of `main`, the answer says whether the hub has read that commit. */
   rollouts({
     last,
     ...query
@@ -257,12 +251,6 @@ export class HubClient {
     return this.#post(fleetVerbAnswer, `/api/v1/fleet/${verb}`, body);
   }
 
-  /** Returns the hub's Prometheus metrics, or an empty string if the hub gives none. */
-  async metrics(): Promise<string> {
-    const { status, text } = await this.#ask("/metrics", {});
-    return status === 200 ? text : "";
-  }
-
   async joins(): Promise<JoinList> {
     const { joinList } = await import("../shared/api/joins.ts");
     return this.#request(joinList, "/api/v1/joins");
@@ -323,17 +311,31 @@ export class HubClient {
   }
 
   async #request<T>(schema: z.ZodMiniType<T>, path: string, request: Request = {}): Promise<T> {
+    const isApi = path.startsWith("/api/");
+    // An old hub would carry out a change before its answer shows that it is too old.
+    if (isApi && request.method !== undefined && !this.#isNewEnough) await this.#request(meView, "/api/v1/me");
     const answer = await this.#ask(path, request);
-    if (answer.status < 300) return validate(schema, parseAnswer(answer), "answer");
+    const body = parseAnswer(answer);
+    if (isApi) this.#requireNewEnough(answer);
+    if (answer.status < 300) return validate(schema, body, "answer");
     throw this.#refusal(answer, (await this.#connect()).login);
+  }
+
+  /** Throws `unsupported` if the hub is of an older release than this program. */
+  #requireNewEnough({ status, version, where }: Answer): void {
+    // A hub names its version only once it has accepted the address and the login of a request.
+    if (version === undefined && status >= 400 && ![400, 404].includes(status)) return;
+    this.#isNewEnough = version !== undefined && !isOlderRelease(version, VERSION);
+    if (this.#isNewEnough) return;
+    const which = version === undefined ? "" : `, because it has version ${version}`;
+    throw new AppError("unsupported", `the hub is too old for skerry ${VERSION}${which}`, {
+      where,
+      fix: "upgrade the hub first, or use the skerry of the hub's release",
+    });
   }
 
   #refusal(answer: Answer, login: Connection["login"]): AppError {
     const { code, detail, fix } = validate(problem, parseAnswer(answer), "answer");
-    if (NO_ROUTE.test(detail)) {
-      const { where } = answer;
-      return new AppError("unsupported", "this hub is too old for this command", { where, fix: "upgrade the hub" });
-    }
     if (code === "unauthorized" && login !== "token") return this.#loginError(login, "sender");
     return new AppError(ERROR_CODES[code], detail, { fix });
   }
@@ -354,7 +356,8 @@ export class HubClient {
     const ask = async () => {
       const response = await http.request(options);
       this.certificateEndsAt ??= response.certificateEndsAt?.() ?? null;
-      return { status: response.status, text: Buffer.from(await readBody(response)).toString() };
+      const text = Buffer.from(await readBody(response)).toString();
+      return { status: response.status, text, version: response.headers[VERSION_HEADER]?.toString() };
     };
     const answer = await this.#context.progress.during("waiting for the hub", ask).catch(unreachable(where));
     return { ...answer, where };
@@ -406,6 +409,8 @@ export class HubClient {
 interface Answer {
   status: number;
   text: string;
+  /** This is the version of the hub, if the answer names it. */
+  version?: string | undefined;
   /** This is the hub's URL. */
   where: string;
 }

@@ -33,11 +33,6 @@ context.ts: []
 
 private-folder.ts: []
 
-# Convert the answers of older hubs, and read the drives of older releases.
-old-releases:
-  - older-drive.ts
-  - older-hub.ts
-
 # Run the user's `git`; read and write commits of the fleet repository.
 git:
   - bundle-history.ts
@@ -224,7 +219,6 @@ checkout:
 agents:
   - ask-hub.ts
   - old-agents.ts
-  - repair-keys.ts
   - rights-steps.ts
   - site-agents.ts
 
@@ -250,7 +244,6 @@ records:
 # signatures, and check the change.
 release:
   - cause-commits.ts
-  - checks/partial-removal.ts
   - checks/refused-values.ts
   - checks/loss-warnings.ts
   - checks/room-warnings.ts

@@ -300,6 +300,7 @@ api:
   - pages.ts
   - people.ts
   - position.ts
+  - releases.ts
   - repair.ts
   - rollout.ts
   - run-status.ts
@@ -357,6 +358,7 @@ findings:
   - site-causes.ts
   - site-filter.ts
   - site-state.ts
+  - state-groups.ts
   - status/arrange.ts
   - status/entries.ts
   - status/entry.ts

@@ -71,7 +71,7 @@ export function warnOfSites(
   warningsOf: (sites: readonly SiteView[]) => Promise<string[]>,
 ): Promise<void> {
   return warnWithHub(context, which, async (hub) =>
-    warningsOf((await hub.sites()).sites.filter(({ condition }) => condition !== "retired")),
+    warningsOf((await hub.sites()).sites.filter(({ state }) => state !== "retired")),
   );
 }
 

@@ -1,5 +1,4 @@
 import { Command } from "commander";
-import * as z from "zod/mini";
 import { meView } from "../../shared/api/verb.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
@@ -23,8 +22,6 @@ import { runProcess } from "../run-process.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { collect, type PersonOptions, withPersonOptions } from "./options.ts";
 
-/** A hub of version 0.1.0 sends only these fields. */
-const ME = z.pick(meView, { name: true, roles: true });
 const GIT_TIMEOUT_MS = 20_000;
 
 export function doctorCommand(context: CliContext): Command {
@@ -141,7 +138,7 @@ async function checkDependencies(client: HubClient): Promise<Finding[]> {
 
 async function checkToken(client: HubClient): Promise<Finding> {
   try {
-    const { name, roles } = await client.get(ME, "/api/v1/me");
+    const { name, roles } = await client.get(meView, "/api/v1/me");
     return ok("credentials", `${name ?? "the hub's shared token"}: ${roles.join(", ")}`);
   } catch (error) {
     const fix = "run `skerry login`, or set SKERRY_TOKEN_FILE to a file with your token";

@@ -36,7 +36,7 @@ async function revert(context: CliContext, bundle: string, options: RevertOption
   const client = new HubClient(context, options);
   if (options.to === undefined) await waitForMain(context, client);
   const path = `/api/v1/bundles/${encodeURIComponent(bundle)}/revert`;
-  const preview = await client.get(bundleRevertView, path, { to: options.to }).catch(explainOldHub);
+  const preview = await client.get(bundleRevertView, path, { to: options.to });
   if (preview.choices !== undefined) {
     const { message, fix } = choicesProblem(preview);
     throw new AppError("usage", message, { fix });
@@ -72,11 +72,4 @@ function resultLine({ bundle, runs, groups }: BundleRevertView): string {
   return groups.some(({ from, to }) => from !== to)
     ? "The revert has begun. To follow it, run `skerry fleet status`."
     : "No site rolls back, but the hub gives the reverted versions to no further site.";
-}
-
-function explainOldHub(error: unknown): never {
-  if (!(error instanceof AppError) || error.code !== "unsupported") throw error;
-  throw new AppError("unsupported", "this hub is too old for `skerry revert`, and has changed nothing", {
-    fix: `upgrade the hub to 0.12.0, or revert one run with ${advice("rollout revert ROLLOUT")}`,
-  });
 }

@@ -42,7 +42,7 @@ const MAX_RUNS = 100;
 const SOURCES: Readonly<Record<NameKind, NameSource>> = {
   site: async (hub, _context, { typed }) => {
     const sites = await querySites(hub, { after: idBefore(typed), atMost: MAX_SITES });
-    return sites.map(({ id, condition }) => ({ text: id, description: condition }));
+    return sites.map(({ id, state }) => ({ text: id, description: state }));
   },
   rollout: async (hub) => {
     const { rollouts } = await hub.rollouts({ last: 1 });

@@ -21,7 +21,7 @@ export function endsSeenByClient({ findings, batches, shown }: Seen, now: number
       (each) => each.cause === "certificate-ends" && facts && "until" in facts && each.facts?.["until"] === facts.until,
     );
   const open = batches.filter(
-    ({ until, revoked, asked, limit, sites = limit }) => revoked === null && Date.parse(until) > now && asked < sites,
+    ({ until, revoked, asked, sites }) => revoked === null && Date.parse(until) > now && asked < sites,
   );
   return [
     ...endingCertificate("proxy", shown, now).filter((finding) => !isOfHub(finding)),

@@ -26,7 +26,7 @@ export async function siteIdAtHub(hub: HubClient, text: string): Promise<string>
 /** An unknown id is returned as it is, so that the command can say what is wrong with it. */
 export async function siteIdToRead(hub: HubClient, text: string): Promise<string> {
   const found = await hub.get(siteList, "/api/v1/sites", { name: text }).catch((error: unknown) => {
-    // Hubs before 0.10.0 refuse the parameter. The command itself explains a missing login.
+    // The command itself explains a missing login.
     if (error instanceof AppError && error.code !== "unreachable") return null;
     throw error;
   });

@@ -3,6 +3,7 @@ import type { SiteView } from "../../shared/api/fleet.ts";
 import type { SiteRow } from "../../shared/api/site.ts";
 import { detailOf, siteRowOf } from "../../shared/findings/causes.ts";
 import { STATE_LABELS, shownState, worstFirst } from "../../shared/findings/site-state.ts";
+import { groupOf } from "../../shared/findings/state-groups.ts";
 import { failuresOfBrokenSite, ownFindings } from "../../shared/findings/status/entries.ts";
 import { type UsualVersions, unusualBundles } from "../../shared/findings/status/unusual-bundles.ts";
 import { formatCsv } from "../../shared/format-csv.ts";
@@ -72,7 +73,7 @@ function wideRows(sites: readonly SiteRow[], now: number): Cell[][] {
     CONNECTION[site.connection],
     site.lastHeard === null ? "-" : formatTime(site.lastHeard, now),
     site.agent ?? "-",
-    ...facts.map(([, cell]) => (site.facts && cell(site.facts)) || "-"),
+    ...facts.map(([, cell]) => (site.facts && cell(site.facts, site)) || "-"),
     labelsOf(site) || "-",
     bundlesOf(site),
     detailsOf(site, now) || "-",
@@ -104,7 +105,7 @@ function csvRows(sites: readonly SiteRow[]): string[][] {
   const details = (["displayName", "address"] as const).filter((key) => sites.some((site) => key in site));
   const rows = sites.map((site) => [
     site.id,
-    site.condition,
+    STATE_LABELS[shownState(site)].text,
     site.connection,
     site.lastHeard ?? "",
     site.agent ?? "",
@@ -112,20 +113,18 @@ function csvRows(sites: readonly SiteRow[]): string[][] {
     ...labels.map((name) => ownValue(site.labels, name) ?? ""),
     ...bundles.map((name) => site.bundles.find(({ bundle }) => bundle === name)?.version ?? ""),
     detailsOf(site, null, keepsFromDesiredState),
-    ...facts.map(([, cell]) => (site.facts === undefined ? "" : cell(site.facts))),
-    STATE_LABELS[shownState(site)].text,
+    ...facts.map(([, cell]) => (site.facts === undefined ? "" : cell(site.facts, site))),
     site.offlineSince ?? "",
   ]);
-  const own = ["site", "condition", "connection", "last heard", "agent", ...details];
-  const last = ["why not", ...facts.map(([title]) => title)];
   // Many fleets have a label `state`, whose column must keep its title.
-  const added = ["site state", "offline since"];
+  const own = ["site", "site state", "connection", "last heard", "agent", ...details];
+  const last = ["why not", ...facts.map(([title]) => title)];
   // Clashing titles get a prefix, so that a reader that finds columns by name never gets the wrong
   // one.
   const labelTitles = labels.map((name) => ([...own, ...last].includes(name) ? `label ${name}` : name));
   const taken = new Set([...own, ...last, ...labels]);
   const bundleTitles = bundles.map((name) => (taken.has(name) ? `bundle ${name}` : name));
-  return [[...own, ...labelTitles, ...bundleTitles, ...last, ...added], ...rows];
+  return [[...own, ...labelTitles, ...bundleTitles, ...last, "offline since"], ...rows];
 }
 
 export function labelsOf({ labels }: Pick<SiteRow, "labels">): string {
@@ -147,7 +146,7 @@ export function bundleText(running: SiteRow["bundles"][number]): string {
 
 /** Warnings come first, because a narrow terminal cuts the end. */
 function detailsOf(site: SiteRow, now: ReaderNow, isWanted: (finding: FindingView) => boolean = isWorthALine): string {
-  const { bundles, findings = [] } = site;
+  const { bundles, findings } = site;
   const own = worstFirst(findings).filter((finding) => isWanted(finding) && !isToldByBundle(finding, site));
   const ofBundles = bundles.flatMap(({ bundle, why }) =>
     why === null ? [] : `${bundles.length === 1 ? "" : `${bundle}: `}${withLocalTimes(why, now)}`,
@@ -162,28 +161,22 @@ function isWorthALine({ cause }: FindingView): boolean {
   return cause !== "would-refuse" && cause !== "kept";
 }
 
-/** The released column `why not` of the CSV leaves out other remarks, such as a full disk. */
+/** The column `why not` of the CSV leaves out other remarks, such as a full disk. */
 function keepsFromDesiredState(finding: FindingView): boolean {
   return isAboutVersion(finding) || finding.cause === "suspended";
 }
 
 function isAboutVersion(finding: FindingView): boolean {
-  return siteRowOf(finding).released !== undefined || finding.cause === "ahead" || finding.cause.startsWith("behind-");
+  return groupOf(finding) !== null || finding.cause === "ahead" || finding.cause.startsWith("behind-");
 }
 
 /** The field `why` of a bundle knows the site's place in the run, and so says more. */
-export function isToldByBundle(finding: FindingView, { bundles, findings = [] }: SiteRow): boolean {
+export function isToldByBundle(finding: FindingView, { bundles, findings }: SiteRow): boolean {
   const explained = bundles.filter(({ bundle, why }) => why !== null && (finding.bundle ?? bundle) === bundle);
-  if (!siteRowOf(finding).delaysBundles) {
-    const isOfBundle =
-      finding.bundle !== undefined ||
-      ("message" in finding && !siteRowOf(finding).isOfAgent && finding.cause !== "node");
-    return isOfBundle && isAboutVersion(finding) && explained.length > 0;
-  }
+  if (!siteRowOf(finding).delaysBundles)
+    return finding.bundle !== undefined && isAboutVersion(finding) && explained.length > 0;
   // If the bundle has failed or is unhealthy, `why` is about that, and not about a delay.
   const hasFault = (bundle: string): boolean =>
-    findings.some(
-      (each) => each.bundle === bundle && ["failed", "unhealthy"].includes(siteRowOf(each).released?.[0] ?? ""),
-    );
+    findings.some((each) => each.bundle === bundle && ["failed", "unhealthy"].includes(groupOf(each) ?? ""));
   return explained.some(({ bundle }) => !hasFault(bundle));
 }

@@ -52,7 +52,7 @@ export function stepLines(version: string, paths: readonly SitePath[], { upgrade
     }
     const needs = `${path.before} needs ${path.missing ?? "an earlier version"} first`;
     return upgrades === undefined
-      ? `cannot update directly, because ${needs}. Only a hub of 0.8.0 or later takes a site there in steps`
+      ? `cannot update directly, because ${needs}. The export does not say which steps the hub can use`
       : `will wait, because ${needs}, which is stopped or has not completed there in this rollout`;
   };
   return [...Map.groupBy(paths, effectOf)].flatMap(([effect, group]) =>

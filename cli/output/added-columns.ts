@@ -4,7 +4,7 @@ const COMMANDS_WITH_A_RUN = ["status", "watch", ...Object.keys(VERBS)];
 
 /**
  * Scripts may read the columns of `-o csv` by their position. This table lists the fields that each
- * command has gained since 0.8.0, and their columns follow all others. Add new fields at the end.
+ * command has gained later, and their columns follow all others. Add new fields at the end.
  */
 export const ADDED_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   "rollout ls": ["bundle", "after"],

@@ -1,5 +1,5 @@
 import type { EventView } from "../../shared/api/fleet.ts";
-import { eventKindOf, eventText, releaseName } from "../../shared/texts/labels.ts";
+import { eventText, releaseName } from "../../shared/texts/labels.ts";
 import { formatLogTime } from "../../shared/texts/time-text.ts";
 import type { Cell } from "./table.ts";
 
@@ -8,5 +8,5 @@ export function eventRow(event: EventView): Cell[] {
   const { storedAt, site, bundle, version, removes, code, object } = event;
   const subject = bundle === null || version === null ? bundle : releaseName({ bundle, version, removes });
   const parts = [site, subject, code, object, eventText(event)].filter((part) => part !== null && part !== "");
-  return [`${formatLogTime(storedAt)}  ${eventKindOf(event).padEnd(9)}`, parts.join(": ")];
+  return [`${formatLogTime(storedAt)}  ${event.kind.padEnd(9)}`, parts.join(": ")];
 }

@@ -1,8 +1,9 @@
 import type { FactsView } from "../../shared/api/facts.ts";
 import type { SiteRow } from "../../shared/api/site.ts";
+import { type Cause, detailOf } from "../../shared/findings/causes.ts";
 import { NODE_TRAITS } from "../../shared/texts/facts-text.ts";
 
-export type FactColumn = readonly [title: string, cell: (facts: FactsView) => string];
+export type FactColumn = readonly [title: string, cell: (facts: FactsView, site: SiteRow) => string];
 
 const ofNodes = (trait: (typeof NODE_TRAITS)[number]) => (facts: FactsView) =>
   [...new Set(facts.nodes.map((node) => node[trait]))].toSorted().join("; ");
@@ -13,6 +14,13 @@ const notReady = ({ nodes }: FactsView) => nodes.flatMap((node) => (node.notRead
 function leastFree({ nodes, diskFree }: FactsView): string {
   const known = [diskFree, ...nodes.map((node) => node.diskFree)].filter((free) => free !== undefined);
   return known.length === 0 ? "" : `${Math.min(...known)}`;
+}
+
+const OF_MACHINES: ReadonlySet<string> = new Set<Cause>(["node", "disk", "memory", "clock", "kube-certificate"]);
+
+function machineWarnings({ findings }: SiteRow): string {
+  const warnings = findings.filter(({ cause }) => OF_MACHINES.has(cause));
+  return warnings.map((finding) => detailOf(finding, null)).join("; ");
 }
 
 export const WIDE_FACTS: readonly FactColumn[] = [
@@ -30,7 +38,7 @@ export const CSV_FACTS: readonly FactColumn[] = [
   // The sign is dropped, because a spreadsheet would receive a negative number as text.
   ["clock error seconds", ({ clockErrorSeconds }) => `${Math.abs(clockErrorSeconds)}`],
   ["root number", ({ root }) => `${root}`],
-  ["machine warnings", ({ warnings }) => warnings.map(({ message }) => message).join("; ")],
+  ["machine warnings", (_facts, site) => machineWarnings(site)],
 ];
 
 /** Returns no columns if no site reports facts. */

@@ -8,12 +8,9 @@ import { DRIVE_PATHS } from "../../shared/messages/drive.ts";
 import type { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
 import { mirrorPath } from "../../shared/source/mirror-layout.ts";
 import { folderImages, type ImageMirror } from "../images/image-mirror.ts";
-import { filesOfOlderDrive } from "../old-releases/older-drive.ts";
+import { filesOfUnlistedDrive } from "./unlisted-drive.ts";
 
-/**
- * Lists the files that Skerry has written to a drive, one on each line. Release 0.8.0 deletes this
- * folder when it writes a drive, so the list never outlives the files that it names.
- */
+/** Lists the files that Skerry has written to a drive, one on each line. */
 const FILE_LIST = "root/skerry-files.txt";
 /** Anyone can edit the list, so it counts only for paths that a drive can have. */
 const LISTABLE =
@@ -70,7 +67,7 @@ function isAssignment(path: string): boolean {
 }
 
 async function ownFiles(folder: string, mirror: MirrorFolder): Promise<string[]> {
-  const paths = (await mirror.read(FILE_LIST))?.toString().split(/\r?\n/) ?? (await filesOfOlderDrive(mirror));
+  const paths = (await mirror.read(FILE_LIST))?.toString().split(/\r?\n/) ?? (await filesOfUnlistedDrive(mirror));
   if (paths !== null) return [...new Set([mirrorPath.index, ...paths])].filter((path) => LISTABLE.test(path));
   refuseToReplace(
     folder,

@@ -12,11 +12,11 @@ import { packDocument } from "../../shared/source/packed-document.ts";
 import type { StagedBundle } from "../build/staged-bundle.ts";
 import { readSignedHistory, type VersionEntry } from "../git/bundle-history.ts";
 import type { Repository } from "../git/repository.ts";
-import { isDrive } from "../old-releases/older-drive.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import type { PublishResult } from "./publish-to-git.ts";
 import { isAtOrigin, reserveNumber } from "./reserve-number.ts";
 import { compareWithPublished, readTrustDocuments, versionTaken } from "./trust-documents.ts";
+import { isDrive } from "./unlisted-drive.ts";
 
 /**
  * Writes the signed documents, and a bundle version if there is one, to a mirror's folder. Readers

@@ -10,7 +10,7 @@ const SILENCE_MS = 120_000;
 
 /**
  * Queues sites before the TLS handshake, so that a site that gives up has cost the hub nothing.
- * People, proxies and older agents do not send `SITE_ALPN`, and never wait here.
+ * People and proxies do not send `SITE_ALPN`, and never wait here.
  */
 export function paceHandshakes(server: Server, admitHandshake: SecureOptions["admitHandshake"]): void {
   const handshakes = server.listeners("connection");

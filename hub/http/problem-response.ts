@@ -36,9 +36,7 @@ const JOIN_STATUS = {
   "too-many": [429, "Too Many Requests"],
 } as const satisfies Record<JoinRefusal["code"], readonly [number, string]>;
 
-/**
- * Released clients do not know these codes, but they never call the routes that answer with them.
- */
+/** Only the routes for joining machines answer with these codes. */
 export function joinRefusalResponse({ code, detail, fix }: JoinRefusal): Response {
   const [status, title] = JOIN_STATUS[code];
   return toResponse({ type: "about:blank", title, status, code, detail, fix });

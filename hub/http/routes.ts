@@ -45,6 +45,7 @@ import { handleSiteLogs } from "./routes/site-logs.ts";
 import { handleSiteOperation } from "./routes/site-operation.ts";
 import { addSiteRoutes } from "./routes/site-routes.ts";
 import { handleSiteVerb } from "./routes/site-verb.ts";
+import { compareVersions } from "./skerry-version.ts";
 import type { StaticFile } from "./static-files.ts";
 import { compressEvents } from "./stream/compressed-events.ts";
 import type { StreamListener } from "./stream/stream-listener.ts";
@@ -90,6 +91,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   app.use(identify(options, access));
   if (siteLogin !== undefined) addProtectedMetrics(app, options);
 
+  app.use("/api/*", compareVersions);
   // Only the API is compressed, because the mirror's files already are.
   app.use("/api/*", compress());
   // An open page repeats these requests, and gets no body while the answer stays the same.
@@ -181,7 +183,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   app.post(GIT_HOOK_PATH, limitBody(HOOK_MAX_BYTES), (context) => hook.handle(context));
   app.get("/api/v1/me", (context) => {
     const caller = signedInCaller(context);
-    return caller instanceof Response ? caller : json(context, meView(context, caller));
+    return caller instanceof Response ? caller : json(context, meView(caller));
   });
   addJoinRoutes(app, options);
   addDriveRoutes(app);

@@ -1,15 +1,15 @@
-import { MACHINE_WARNINGS } from "../../shared/api/facts.ts";
 import { SITE_STATES } from "../../shared/api/finding.ts";
-import { CONDITIONS, SITE_CAUSES } from "../../shared/api/fleet.ts";
 import { type Cause, FLEET_ROWS, SITE_ROWS } from "../../shared/findings/causes.ts";
 import { CRASH_CAUSES } from "../../shared/findings/site-filter.ts";
+import { groupOfSite, STATE_GROUPS } from "../../shared/findings/state-groups.ts";
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
-import { machineWarningOf, releasedCauses } from "../old-releases/released-fields.ts";
 import { fleetContext } from "../views/findings/detector.ts";
 import { hubFindings } from "../views/findings/hub-findings.ts";
 import { type SiteFindings, siteFindings } from "../views/findings/site-findings.ts";
+import { untilSilence } from "../views/findings/state-detectors.ts";
 import { rolloutViews } from "../views/fleet/fleet-view.ts";
 import type { Snapshot } from "../views/snapshot.ts";
+import { CAUSE_LABELS, labelsOf, WARNING_LABELS } from "./cause-labels.ts";
 import { increment } from "./increment.ts";
 
 const metric = metricsOf("skerry_hub");
@@ -25,10 +25,10 @@ export function findingMetrics(snapshot: Snapshot): string[] {
     [{}, troubled.filter(({ findings }) => findings.some(({ cause }) => causes.includes(cause))).length],
   ];
   const states = tally(sites, ({ state }) => [state]);
-  const conditions = tally(sites, ({ condition }) => [condition]);
-  const codesOf = ({ findings }: SiteFindings): string[] => releasedCauses(findings).map(({ code }) => code);
+  const groups = tally(sites, (site) => [groupOfSite(site)]);
+  const codesOf = ({ findings }: SiteFindings): string[] => labelsOf(untilSilence(findings), CAUSE_LABELS);
   const firstCauses = tally(troubled, (site) => codesOf(site).slice(0, 1));
-  const warnings = tally(troubled, ({ findings }) => findings.flatMap((finding) => machineWarningOf(finding) ?? []));
+  const warnings = tally(troubled, ({ findings }) => labelsOf(findings, WARNING_LABELS));
   const counts = tally(troubled, ({ findings }) => findings.map(({ cause }) => cause));
   for (const { cause } of hubFindings(snapshot, rolloutViews(snapshot))) increment(counts, cause);
   const findings = [...SITE_ROWS, ...FLEET_ROWS].map(
@@ -37,18 +37,18 @@ export function findingMetrics(snapshot: Snapshot): string[] {
   return [
     metric("findings", "gauge", "Sites, runs and other subjects that have a finding, by its cause.", findings),
     metric("sites_by_state", "gauge", "Sites by the state that people see.", by("state", SITE_STATES, states)),
-    metric("sites", "gauge", "Sites by condition.", by("state", CONDITIONS, conditions)),
+    metric("sites", "gauge", "Sites by the group of their state.", by("state", STATE_GROUPS, groups)),
     metric(
       "sites_not_healthy",
       "gauge",
       "Sites that are not healthy, by their first cause.",
-      by("cause", SITE_CAUSES, firstCauses),
+      by("cause", Object.keys(CAUSE_LABELS), firstCauses),
     ),
     metric(
       "sites_with_cause",
       "gauge",
       "Sites that are not healthy, by each of their causes.",
-      by("cause", SITE_CAUSES, tally(troubled, codesOf)),
+      by("cause", Object.keys(CAUSE_LABELS), tally(troubled, codesOf)),
     ),
     metric("sites_unhealthy", "gauge", "Sites that count as unhealthy, for any cause.", [
       [{}, states.get("unhealthy") ?? 0],
@@ -57,7 +57,7 @@ export function findingMetrics(snapshot: Snapshot): string[] {
       "sites_with_warning",
       "gauge",
       "Sites with a warning about their machines.",
-      by("of", MACHINE_WARNINGS, warnings),
+      by("of", Object.keys(WARNING_LABELS), warnings),
     ),
     metric("sites_held", "gauge", "Sites where people hold updates back.", having("held", "held-at-site", "cloned")),
     metric("sites_suspended", "gauge", "Sites with a suspended bundle.", having("suspended")),

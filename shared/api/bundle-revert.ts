@@ -3,7 +3,7 @@ import { dnsLabel, siteId, version } from "../documents/schema-types.ts";
 import { revertView } from "./fleet.ts";
 import { siteVerbRequest } from "./verb.ts";
 
-/** These schemas describe `/api/v1/bundles/{name}/revert`, which hubs before 0.12.0 lack. */
+/** These schemas describe `/api/v1/bundles/{name}/revert`. */
 
 /** The default is the newest version that has completed before the present one. */
 export const bundleRevertQuery = z.strictObject({ to: z.optional(version) });

@@ -17,7 +17,7 @@ import { runResult } from "./run-status.ts";
 
 /** These schemas describe bundles: their versions, who published them, and where they run. */
 
-/** Is set if this is the removal of the bundle. Hubs before 0.8.0 leave it out. */
+/** Is set if this is the removal of the bundle. */
 const removes = z.optional(z.literal(true));
 
 /** The hub answers `GET /api/v1/bundles` with this list. */
@@ -55,7 +55,7 @@ const bundleVersion = z.object({
       source: z.object({ repo: z.string(), commit: z.string(), path: z.string() }),
       /**
        * Describes the commit of `source` and its author, whom Git does not verify. This is null if
-       * the commit is not on `main` of the fleet repository. Hubs before 0.9.0 send no `subject`.
+       * the commit is not on `main` of the fleet repository.
        */
       commit: z.nullable(z.object({ id: z.string(), author: person, subject: z.optional(z.string()) })),
       /** This is the newest commit with which a person has changed the bundle, if it is known. */
@@ -97,9 +97,7 @@ export const bundleDetails = z.object({
         version,
         digest: shortDigest,
         sites: z.array(count),
-        /**
-         * Is set if the version's last run failed or was stopped. Hubs before 0.4.0 leave it out.
-         */
+        /** Is set if the version's last run failed or was stopped. */
         hasFailed: z.optional(z.literal(true)),
         removes,
       }),

@@ -1,7 +1,7 @@
 import * as z from "zod/mini";
 import { count, dnsLabel, shortDigest, siteId, timestamp, valuesHash } from "../documents/schema-types.ts";
 
-/** These schemas describe how often versions crash. Hubs before 0.7.0 send none of them. */
+/** These schemas describe how often versions crash. */
 
 /** Newer hubs may add verdicts, so the schema accepts any string. */
 export const CRASH_VERDICTS = [
@@ -38,7 +38,7 @@ const crashCounts = z.object({
   of: count,
   /** Names the sites with the most crashes. */
   first: z.array(siteId),
-  /** Counts further sites with the version, which have an older agent or have long been offline. */
+  /** Counts further sites with the version, which have long been offline or count no crashes. */
   unknown: count,
   /** The counts begin at the first update or at the last acceptance, and at most a day ago. */
   since: timestamp,
@@ -69,9 +69,7 @@ export const crashesView = z.object({
   ...crashCounts.shape,
   /** Is set for a person with a limited role. The counts then cover only the visible sites. */
   partial: z.optional(z.literal(true)),
-  /**
-   * Is set while late sites do not catch up to the version. Hubs before 0.8.0 say that in `words`.
-   */
+  /** Is set while late sites do not catch up to the version. */
   holdsLateSites: z.optional(z.literal(true)),
   /**
    * Names the version to which a revert leads. It is null without blame, or if no site can roll

@@ -26,7 +26,7 @@ export const dependencyView = z.object({
   name: z.string(),
   state: z.string(),
   message: z.string(),
-  /** This marks an `unused` dependency. Released programs would take a new state for a fault. */
+  /** This marks an `unused` dependency that the hub has not tried yet. */
   untried: z.optional(z.boolean()),
 });
 

@@ -42,39 +42,6 @@ import { behindView, standingView } from "./standing.ts";
  */
 export const CONNECTIONS = ["online", "offline", "unknown", "never"] as const;
 
-/** A site's condition is the first entry that applies. */
-export const CONDITIONS = [
-  "retired", // its site record retires it; it keeps what it runs, and no failure there counts
-  "failed", // it failed or refused what it should run, or is stuck until a person acts
-  "offline", // the site is not connected, and keeps running what it has
-  "unknown", // the hub has no report from the site, or only a stale one
-  "empty", // it runs nothing, and should run nothing
-  "moving", // the site is changing to the version that it should run
-  "unhealthy", // something that the site runs is unhealthy, or the site lacks a bundle
-  "healthy",
-] as const;
-
-/**
- * These codes say why a site is not healthy. Newer hubs may add codes, so the schemas accept any
- * string.
- */
-export const SITE_CAUSES = [
-  "cloned", // two machines connect as this site
-  "storage", // its agent cannot write to its disk
-  "cycle", // the last reconcile cycle of its agent failed
-  "failed", // it failed or refused a version, or is stuck
-  "not-reverted", // it has a version that was reverted, and cannot go back
-  "offline",
-  "no-report", // the hub has no report since the agent's last start, or only a stale one
-  "missing", // it lacks a bundle that the fleet has
-  "updating",
-  "objects", // objects are not healthy
-  "node", // a node is not ready, or under pressure
-  "delayed", // it waits for the signed delay of a version
-] as const;
-
-const cause = z.object({ code: z.string(), message: z.string() });
-
 /**
  * These are the states that a site reports, plus `none` for a bundle that is assigned or refused
  * but does not run.
@@ -85,7 +52,7 @@ const code = z.enum(ERROR_CODES);
 
 const suspension = z.object(reportedSuspension.shape);
 
-/** Is set if `version` is the removal of the bundle. Hubs before 0.8.0 leave it out. */
+/** Is set if `version` is the removal of the bundle. */
 export const removes = z.optional(z.literal(true));
 
 const refusedState = z.object({
@@ -98,7 +65,7 @@ const refusedState = z.object({
 });
 const failedState = z.extend(refusedState, {
   values: valuesHash,
-  /** This is the site record's number. It is left out if the agent or hub is too old to send it. */
+  /** This is the site record's number. It is left out if the site has not sent it. */
   record: z.optional(positiveInteger),
 });
 
@@ -114,10 +81,7 @@ export const bundleView = z.object({
    */
   values: z.nullable(valuesHash),
   record: z.nullable(positiveInteger),
-  /**
-   * This is the version that the site had committed before. It is left out if there is none, and by
-   * hubs before 0.7.0.
-   */
+  /** This is the version that the site had committed before. It is left out if there is none. */
   previous: z.optional(shortDigest),
   state: z.enum(BUNDLE_STATES),
   since: z.nullable(timestamp),
@@ -128,7 +92,7 @@ export const bundleView = z.object({
    * Says what is wrong with the running version, or else gives the reason and message of `blocked`.
    */
   waitingOn: z.nullable(z.string()),
-  /** Says why the site does not start the assigned version. Hubs before 0.4.0 leave it out. */
+  /** Says why the site does not start the assigned version. */
   blocked: z.optional(
     z.object({
       reason: z.enum(BLOCK_REASONS),
@@ -138,9 +102,9 @@ export const bundleView = z.object({
       until: z.optional(timestamp),
     }),
   ),
-  /** This is left out if the site does not count crashes. Agents before 0.7.0 do not. */
+  /** This is left out if the site does not count crashes. */
   crashes: z.optional(siteCrashes),
-  /** Names the first object or check that is not healthy. Agents before 0.8.0 do not report it. */
+  /** Names the first object or check that is not healthy. */
   unhealthy: z.optional(z.string()),
   /** Lists the workloads whose number of replicas somebody has changed at the site, if any. */
   scaled: z.optional(z.array(z.object(scaledWorkload.shape))),
@@ -188,24 +152,17 @@ export const siteView = z.object({
   displayName: z.optional(z.string()),
   address: z.optional(z.string()),
   labels,
-  /**
-   * This is the word that people see, such as `rolled-back`. Newer hubs may add states, and hubs
-   * before 0.8.0 leave it out.
-   */
-  state: z.optional(z.string()),
-  /** Lists all that the hub has noticed about the site. Hubs before 0.8.0 leave it out. */
-  findings: z.optional(z.array(findingView)),
-  condition: z.enum(CONDITIONS),
-  /** This is null for a healthy, empty or retired site. Hubs before 0.3.0 leave it out. */
-  cause: z.optional(z.nullable(cause)),
-  /** Lists all causes, beginning with `cause`. Hubs before 0.6.0 leave it out. */
-  causes: z.optional(z.array(cause)),
+  /** This is the word that people see, such as `rolled-back`. Newer hubs may add states. */
+  state: z.string(),
+  /** Lists all that the hub has noticed about the site. */
+  findings: z.array(findingView),
+  condition: z.optional(z.string()),
   connection: z.enum(CONNECTIONS),
   /**
    * Says when an offline site's connection ended. If the hub did not see that, this is the time of
-   * the site's last message. Hubs before 0.6.0 leave it out.
+   * the site's last message.
    */
-  offlineSince: z.optional(z.nullable(timestamp)),
+  offlineSince: z.nullable(timestamp),
   /** Says when the hub received the site's last signed message. */
   lastHeard: z.nullable(timestamp),
   /** Is set while the site's newest report is one that a person has brought on a USB drive. */
@@ -226,14 +183,13 @@ export const siteView = z.object({
   /** Says why people hold the site, locally or from the hub. A held site starts no update. */
   held: z.nullable(z.string()),
   /** Says since when the site has been held from the hub, or is null if it has no such hold. */
-  heldSince: z.optional(z.nullable(timestamp)),
-  /** This is left out if no bundle is suspended, and by hubs before 0.4.0. */
+  heldSince: z.nullable(timestamp),
+  /** This is left out if no bundle is suspended. */
   suspended: z.optional(z.array(suspension)),
   /** Says why the site gets no new assignments. It is not set for a retired site. */
   barred: z.nullable(z.string()),
   /**
-   * This is the number of the site's newest root. It is left out before the site's first report,
-   * and by hubs before 0.4.0.
+   * This is the number of the site's newest root. It is left out before the site's first report.
    */
   root: z.optional(positiveInteger),
   /** This is the number of the newest signed head that the site has. */
@@ -241,12 +197,12 @@ export const siteView = z.object({
   /** Says since when the site's sources may have been withholding updates. */
   withheld: z.nullable(timestamp),
   /** Is true if the client connected without proving that it is this site. */
-  unproven: z.optional(z.boolean()),
+  unproven: z.boolean(),
   /**
    * If a proxy inspects TLS between the site and the hub, this is the issuer of its certificate.
    */
-  proxy: z.optional(z.nullable(z.string())),
-  /** Says how the site was connected at its last report. It needs an agent and a hub of 0.6.0. */
+  proxy: z.nullable(z.string()),
+  /** Says how the site was connected at its last report. */
   network: z.optional(networkView),
   networkSettings: z.optional(settingsView),
   /** If the site reconnects all the time, this is the mean time between its last connects. */
@@ -257,16 +213,16 @@ export const siteView = z.object({
   synced: z.boolean(),
   /** This is the number of the site's newest stored event, or 0 before the first event. */
   event: count,
-  /** This is left out if the agent or the hub is older than 0.4.0. */
+  /** This is left out until the site has reported the facts of its machines. */
   facts: z.optional(factsView),
   bundles: z.array(bundleView),
   /**
    * Lists the objects that the site keeps although their bundle no longer has them. It is left out
-   * if there are none, and if the agent or the hub is older than 0.7.0.
+   * if there are none.
    */
   kept: z.optional(z.array(z.object(keptObject.shape))),
-  /** Has an entry for each bundle in which the site is behind. Hubs before 0.6.0 leave it out. */
-  behind: z.optional(z.array(behindView)),
+  /** Has an entry for each bundle in which the site is behind. */
+  behind: z.array(behindView),
 });
 
 export const waveView = z.object({
@@ -356,14 +312,14 @@ export const runView = z.object({
    * then the stable version, which may differ from the version in the rollout file.
    */
   recordsOnly: z.exactOptional(z.literal(true)),
-  /** Is set if the run changes only values or site records. Hubs before 0.12.0 leave it out. */
+  /** Is set if the run changes only values or site records. */
   keepsContent: z.exactOptional(z.literal(true)),
   /**
    * If the bundle has several rollouts, this is the version for `skerry revert --to` that undoes
-   * the run. Hubs before 0.12.0 leave it out.
+   * the run.
    */
   revertsTo: z.exactOptional(version),
-  /** Is set if `version` is the removal of the bundle. Hubs before 0.8.0 leave it out. */
+  /** Is set if `version` is the removal of the bundle. */
   removes: z.exactOptional(z.literal(true)),
   startedAt: timestamp,
   phase: z.enum(RUN_PHASES),
@@ -378,21 +334,19 @@ export const runView = z.object({
   because: runStatus,
   /**
    * Lists everything that holds the run, with the reason of `because` first. It is left out if
-   * nothing does, and by hubs before 0.11.0.
+   * nothing does.
    */
   heldBy: z.exactOptional(z.array(heldByView)),
   /**
    * Lists what keeps the run from giving its version to further sites. The kinds are `person`,
    * `gate`, `elsewhere`, `crashes`, `restore`, `fleet`, `freeze`, `file`, `staging`, `stopped`,
-   * `mirror`, `after` and `queued`, and newer hubs may add kinds. It is left out for archived runs,
-   * and by hubs before 0.6.0.
+   * `mirror`, `after` and `queued`, and newer hubs may add kinds. It is left out for archived runs.
    */
   blockers: z.exactOptional(z.array(z.object({ kind: z.string() }))),
-  /** It is left out for archived runs, and by hubs before 0.6.0. */
+  /** It is left out for archived runs. */
   verdict: z.exactOptional(verdict),
   /**
    * Is set if a person has paused the run, and a new version from `skerry apply` keeps that pause.
-   * At hubs before 0.10.0, every new version ends it.
    */
   keepsPause: z.exactOptional(z.literal(true)),
   /** Lists the sites whose takeover waits for an approval. It is left out if there are none. */
@@ -401,18 +355,15 @@ export const runView = z.object({
   opensAt: z.exactOptional(timestamp),
   /**
    * Says when the next wave can open and when the run can end. It is left out if the run opens no
-   * further wave, for a person who sees only some of its sites, and by hubs before 0.8.0.
+   * further wave, and for a person who sees only some of its sites.
    */
   forecast: z.exactOptional(forecast),
-  /**
-   * Describes the current health of the run's sites. It is left out for archived runs, and by hubs
-   * before 0.5.0.
-   */
+  /** Describes the current health of the run's sites. It is left out for archived runs. */
   health: z.exactOptional(healthCounts),
   /**
    * Groups the run's unhealthy sites by the bundle that is unhealthy there, or by null if the cause
-   * is another one, such as a node. It is left out for archived runs, and by hubs before 0.8.0.
-   * `isDisplaced` means that its Pods find no room where the run has failed as a first version.
+   * is another one, such as a node. It is left out for archived runs. `isDisplaced` means that its
+   * Pods find no room where the run has failed as a first version.
    */
   unhealthy: z.exactOptional(
     z.array(
@@ -428,29 +379,23 @@ export const runView = z.object({
   words: z.string(),
   /**
    * Holds the same text sentence by sentence, so that a client can leave out what it has already
-   * said. It is left out for an archived run, and by hubs before 0.7.0.
+   * said. It is left out for an archived run.
    */
   sentences: z.exactOptional(z.array(sentenceView)),
-  /**
-   * Says what a person can do next. It is left out if nobody needs to act, and by hubs before
-   * 0.5.0.
-   */
+  /** Says what a person can do next. It is left out if nobody needs to act. */
   next: z.exactOptional(z.string()),
   /** Lists the sites that lack the newest values of their site records, if there are any. */
   olderValues: z.exactOptional(z.array(siteId)),
-  /** The reason with the most sites comes first. Hubs of version 0.1.0 do not send this list. */
-  reasons: z._default(z.array(reasonView), []),
+  /** The reason with the most sites comes first. */
+  reasons: z.array(reasonView),
   /**
    * Lists traits that the failed sites share, and that so few successful sites have that chance is
-   * unlikely. It is left out if there is no such trait, and by hubs before 0.4.0.
+   * unlikely. It is left out if there is no such trait.
    */
   inCommon: z.optional(z.array(commonTrait)),
   /** Lists the versions that crash more than before at the rollout's sites, if there are any. */
   crashes: z.optional(z.array(crashesView)),
-  /**
-   * Lists the run's sites at which the bundle is suspended. It is left out if there are none, and
-   * by hubs before 0.4.0.
-   */
+  /** Lists the run's sites at which the bundle is suspended. It is left out if there are none. */
   suspended: z.optional(z.array(z.extend(suspension, { site: siteId }))),
   /** Lists the verbs that can be used at the moment. */
   verbs: z.array(verb),
@@ -466,7 +411,7 @@ export const revertView = z.object({
   sites: count,
   /**
    * Counts these sites by the version to which they would return, with the most sites first. It is
-   * left out if there are none, and by hubs before 0.8.0.
+   * left out if there are none.
    */
   to: z.optional(z.array(z.object({ version, sites: count }))),
   /** Counts further sites that had the version and have already rolled back, if there are any. */
@@ -478,37 +423,36 @@ export const revertView = z.object({
   migrated: z.optional(count),
   /**
    * Says how many of the `sites` would get older values of their site records back, such as a
-   * password that was rotated. It is left out if there are none, and by hubs before 0.7.0.
+   * password that was rotated. It is left out if there are none.
    */
   olderValues: z.optional(count),
   /**
    * Says at how many of the `sites` the rollback fails if a `recreate` rule has replaced an object.
-   * It is left out if there are none, and by hubs before 0.9.0.
+   * It is left out if there are none.
    */
   mayFail: z.optional(count),
   /**
    * If no site would move, this lists the versions that the run's sites keep, each with the earlier
-   * run that brought it, and the version `to` that had completed before. Hubs before 0.9.0 leave it
-   * out, and hubs before 0.12.0 send no `to`.
+   * run that brought it, and the version `to` that had completed before.
    */
   kept: z.optional(
     z.array(z.object({ version: z.string(), sites: count, run: z.optional(z.string()), to: z.optional(version) })),
   ),
   /**
    * Lists the objects, such as `deployment/spooler`, that have moved here from another bundle and
-   * that sites would delete. It is left out if there are none, and by hubs before 0.8.0.
+   * that sites would delete. It is left out if there are none.
    */
   deletes: z.optional(
     z.readonly(z.array(z.object({ object: z.string(), movedFrom: z.optional(dnsLabel), sites: count }))),
   ),
   /**
    * Lists what sites would delete although another bundle needs it, such as `ConfigMap shop/proxy`.
-   * It is left out if there is nothing, and by hubs before 0.12.0.
+   * It is left out if there is nothing.
    */
   needed: z.optional(z.readonly(z.array(z.object({ what: z.string(), neededBy: z.optional(dnsLabel), sites: count })))),
   /**
    * Lists the runs of other rollouts whose sites would keep the version. It is left out if there
-   * are none, and by hubs before 0.9.0.
+   * are none.
    */
   others: z.optional(z.array(z.object({ id: dnsLabel, rollout: dnsLabel, sites: count }))),
   /** Lists the sites that have the version and cannot roll back. */
@@ -521,7 +465,7 @@ export const rolloutView = z.object({
   name: dnsLabel,
   commit: z.string(),
   version: z.nullable(version),
-  /** `after` names the rollouts that must have a version first. Hubs before 0.9.0 send neither. */
+  /** `after` names the rollouts that must have a version first. */
   bundle: z.optional(dnsLabel),
   after: z.optional(z.array(dnsLabel)),
   /** Is true if the file was deleted from the fleet repository. */
@@ -550,7 +494,7 @@ const unfinishedRun = z.object({ run: dnsLabel, rollout: dnsLabel, version: z.st
 const freezeView = z.extend(freezeDates, {
   /** Is true if the freeze is one of the pauses in `paused`. */
   hasBegun: z.boolean(),
-  /** Lists the runs that a planned freeze would leave unfinished. Hubs send it from 0.11.0 on. */
+  /** Lists the runs that a planned freeze would leave unfinished. */
   unfinished: z.optional(z.array(unfinishedRun)),
 });
 
@@ -558,11 +502,9 @@ const pauseEntry = z.object({ who: z.string(), reason: z.string(), isFreeze: z.o
 
 export const fleetPauseView = z.object({
   /** Describes the pauses of all rollouts, or is null if the fleet is not paused. */
-  paused: z.optional(z.nullable(z.object({ since: timestamp, by: z.array(pauseEntry) }))),
-  /**
-   * Lists the freezes that have not ended, sorted by their start. Hubs before 0.4.0 leave it out.
-   */
-  freezes: z.optional(z.array(freezeView)),
+  paused: z.nullable(z.object({ since: timestamp, by: z.array(pauseEntry) })),
+  /** Lists the freezes that have not ended, sorted by their start. */
+  freezes: z.array(freezeView),
 });
 
 export const fleetView = z.object({
@@ -579,24 +521,18 @@ export const fleetView = z.object({
   runs: z.array(runView),
   /** The rollouts are sorted by name. */
   rollouts: z.array(rolloutView),
-  /**
-   * Maps the digest of each version that sites run to its images, as `name:tag@digest`. Hubs before
-   * 0.4.0 leave it out.
-   */
+  /** Maps the digest of each version that sites run to its images, as `name:tag@digest`. */
   images: z.optional(z.record(shortDigest, z.array(z.string()))),
-  /** Lists the findings that are not about a site. Hubs before 0.8.0 leave it out. */
-  findings: z.optional(z.array(findingView)),
+  /** Lists the findings that are not about a site. */
+  findings: z.array(findingView),
   /** Lists the versions that crash more than before. It is left out if there are none. */
   crashes: z.optional(z.array(crashesView)),
-  /** Gives the state of everything that the hub depends on. Hubs before 0.6.0 leave it out. */
-  dependencies: z.optional(z.array(dependencyView)),
-  /** Lists the dependencies that have failed. Hubs before 0.3.0 leave it out. */
-  problems: z.optional(z.array(cause)),
+  /** Gives the state of everything that the hub depends on. */
+  dependencies: z.array(dependencyView),
+  /** Lists the dependencies that have failed. */
+  problems: z.array(z.object({ code: z.string(), message: z.string() })),
   ...fleetPauseView.shape,
-  /**
-   * Says why and since when decisions may have been lost, until a person resumes. Hubs before 0.6.0
-   * leave it out.
-   */
+  /** Says why and since when decisions may have been lost, until a person resumes. */
   restored: z.optional(z.string()),
   /**
    * Gives the number of waiting join requests and the time of the newest one, or is null if none
@@ -648,12 +584,7 @@ export const eventView = z.object({
   /** `at` comes from the site's clock, and `storedAt` from the hub's clock. */
   at: timestamp,
   storedAt: timestamp,
-  /**
-   * Released clients refuse other kinds, so a newer kind is `source` here, and is in `exactKind`.
-   */
-  kind: z.enum(EVENT_KINDS.filter((kind) => kind !== "crashed" && kind !== "disk")),
-  /** Is present for kinds that are newer than 0.6.0, such as `crashed`. Later hubs may add more. */
-  exactKind: z.optional(z.string()),
+  kind: z.enum(EVENT_KINDS),
   bundle: z.nullable(dnsLabel),
   digest: z.nullable(shortDigest),
   version: z.nullable(version),
@@ -661,11 +592,8 @@ export const eventView = z.object({
   code: z.nullable(code),
   object: z.nullable(z.string()),
   words: z.nullable(z.string()),
-  /**
-   * Names the person who caused the event, or is null if no person did. Hubs of version 0.1.0 leave
-   * it out.
-   */
-  who: z.optional(z.nullable(z.string())),
+  /** Names the person who caused the event, or is null if no person did. */
+  who: z.nullable(z.string()),
   /** Says who asked for the update that a site begins with this event, if the hub knows that. */
   origin: z.optional(changeOrigin),
 });
@@ -682,8 +610,6 @@ export const eventList = z.object({
 });
 
 export type Connection = (typeof CONNECTIONS)[number];
-export type Condition = (typeof CONDITIONS)[number];
-export type SiteCause = (typeof SITE_CAUSES)[number];
 export type BundleState = (typeof BUNDLE_STATES)[number];
 export type BundleView = z.infer<typeof bundleView>;
 export type SiteView = z.infer<typeof siteView>;

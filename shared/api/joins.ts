@@ -44,11 +44,8 @@ export const joinBatchView = z.object({
   asked: count,
   /** Counts the machines that have asked and have no site record yet. */
   waiting: count,
-  /**
-   * Says for how many sites `skerry join create` makes a batch of this size. Hubs before 0.3.0
-   * leave it out.
-   */
-  sites: z.optional(count),
+  /** Says for how many sites `skerry join create` makes a batch of this size. */
+  sites: count,
 });
 
 export const joinList = z.object({

@@ -7,7 +7,7 @@ export type NetworkView = z.infer<typeof networkView>;
 
 /** Says what became of the network settings in the site's newest record. */
 export const settingsView = z.object({
-  state: z.enum(["in-use", "waiting", "given-up", "agent-too-old"]),
+  state: z.enum(["in-use", "waiting", "given-up"]),
   /** Describes settings that are in use, or says why they are not. */
   text: z.string(),
 });

@@ -17,11 +17,8 @@ const origin = {
     z.object({
       /** Names the wave that the approval opens, or is null if it approves the end of the run. */
       wave: z.nullable(dnsLabel),
-      /**
-       * Names the wave that was open at the approval, or is null before the first wave. Hubs before
-       * 0.3.0 leave it out.
-       */
-      approved: z.optional(z.nullable(dnsLabel)),
+      /** Names the wave that was open at the approval, or is null before the first wave. */
+      approved: z.nullable(dnsLabel),
       who: z.string(),
       reason: z.string(),
       at: timestamp,
@@ -47,10 +44,7 @@ const runSummary = z.object({
   ...origin,
   /** Counts the sites by outcome. Outcomes without sites are left out. */
   counts: z.partialRecord(outcome, count),
-  /**
-   * Gives the state that a superseded run had reached. It is left out for other runs, and by hubs
-   * before 0.3.0.
-   */
+  /** Gives the state that a superseded run had reached. It is left out for other runs. */
   result: runResult,
 });
 

@@ -13,7 +13,7 @@ import { ERROR_CODES } from "../errors.ts";
 import { SITE_VERBS } from "../run-verbs.ts";
 import { USER_ROLES } from "../user-roles.ts";
 import { changeOrigin } from "./change-origin.ts";
-import { bundleView, CONDITIONS, eventView, removes, siteView } from "./fleet.ts";
+import { bundleView, eventView, removes, siteView } from "./fleet.ts";
 
 /** These schemas describe lists of sites, and everything that the hub knows about one site. */
 
@@ -22,7 +22,7 @@ const why = z.nullable(z.string());
 
 export const siteRow = z.extend(siteView, { bundles: z.array(z.extend(bundleView, { why })) });
 
-const conditionCounts = z.partialRecord(z.enum(CONDITIONS), count);
+const stateCounts = z.record(z.string(), count);
 
 /** The hub answers `GET /api/v1/sites` with this list, sorted by site id. */
 export const siteList = z.object({
@@ -31,13 +31,13 @@ export const siteList = z.object({
   next: z.nullable(siteId),
   /** Counts the sites of all pages. */
   total: count,
-  /** Counts the sites of all pages by condition. Conditions without sites are left out. */
-  conditions: conditionCounts,
+  /** Counts the sites of all pages by state. States without sites are left out. */
+  states: stateCounts,
   /**
    * With `?by=LABEL`, this has the same counts for each value of the label. The value is null for
    * sites without the label.
    */
-  groups: z.optional(z.array(z.object({ value: z.nullable(z.string()), total: count, conditions: conditionCounts }))),
+  groups: z.optional(z.array(z.object({ value: z.nullable(z.string()), total: count, states: stateCounts }))),
   /** With `?brief=true`, this has for each bundle the short digest that most sites run. */
   usual: z.optional(z.record(z.string(), z.string())),
 });
@@ -70,7 +70,7 @@ const siteChange = z.object({
   /** This is null if the events show no earlier version. */
   from: z.nullable(changedVersion),
   to: changedVersion,
-  /** This is null if the hub does not know it, as for the events that a hub before 0.8.0 stored. */
+  /** This is null if the hub does not know it. */
   origin: z.nullable(changeOrigin),
   /**
    * This is `updating`, `succeeded`, `failed`, `rolling-back`, `rolled-back`, or `replaced` if the
@@ -129,24 +129,18 @@ export const siteDetails = z.extend(siteView, {
       why,
       /** This is the bundle's last failure, even if another version has run since. */
       lastFailure: z.nullable(siteFailure),
-      /**
-       * Lists the short digests of the site's versions that allow no logs there. Hubs before 0.4.0
-       * leave it out.
-       */
+      /** Lists the short digests of the site's versions that allow no logs there. */
       withoutLogs: z.optional(z.array(shortDigest)),
-      /**
-       * Is set if the site has committed no other version, and so cannot roll back. Hubs before
-       * 0.5.0 leave it out.
-       */
+      /** Is set if the site has committed no other version, and so cannot roll back. */
       isFirstVersion: z.optional(z.literal(true)),
       /**
        * Names the version to which `site revert` would send the site. It is left out if the hub
-       * would refuse that command, and by hubs before 0.8.0.
+       * would refuse that command.
        */
       revertsTo: z.optional(version),
       /** Lists the running version's actions for this site. It is left out if there are none. */
       actions: z.optional(z.array(actionView)),
-      /** Says why none of these actions can start now. Hubs before 0.7.0 leave it out. */
+      /** Says why none of these actions can start now. */
       actionsRefused: z.optional(z.string()),
       /** Lists the versions found in the site's last 1000 events, newest first. */
       history: z.array(pastVersion),
@@ -157,8 +151,8 @@ export const siteDetails = z.extend(siteView, {
       diff: z.nullable(z.object({ rollout: dnsLabel, run: dnsLabel, hash: shortDigest })),
     }),
   ),
-  /** Lists the site's last 20 changes, newest first. Hubs before 0.8.0 leave it out. */
-  changes: z.optional(z.array(siteChange)),
+  /** Lists the site's last 20 changes, newest first. */
+  changes: z.array(siteChange),
   /** Is set if the hub has deleted events from before this time, so that the history lacks them. */
   completeSince: z.optional(timestamp),
   /**
@@ -168,8 +162,8 @@ export const siteDetails = z.extend(siteView, {
   connections: z.array(
     z.object({ state: z.enum(["online", "offline"]), from: timestamp, until: z.nullable(timestamp) }),
   ),
-  /** Lists the verbs that the hub would accept now. Hubs before 0.8.0 leave it out. */
-  verbs: z.optional(z.array(z.enum(SITE_VERBS))),
+  /** Lists the verbs that the hub would accept now. */
+  verbs: z.array(z.enum(SITE_VERBS)),
   /** Lists the verbs for the site, with the roles that may use each verb. */
   actions: z.array(
     z.object({

@@ -4,7 +4,7 @@ import { sentenceView } from "./run-status.ts";
 
 /**
  * These schemas describe a rollout's stable version and candidate, and the sites that run neither
- * of them. Hubs before 0.6.0 send none of these fields.
+ * of them.
  */
 
 /** Says why a site runs neither the stable version nor the candidate of its rollout. */
@@ -40,7 +40,7 @@ const rolloutWarning = z.object({
   next: z.string(),
   /**
    * Holds `message` sentence by sentence, as a run does with its `words`. It is left out if no
-   * sentence is about sites, and by hubs before 0.7.0.
+   * sentence is about sites.
    */
   sentences: z.exactOptional(z.array(sentenceView)),
 });
@@ -49,7 +49,7 @@ const versionOfRun = z.object({
   run: dnsLabel,
   version,
   values: variableValues,
-  /** Is set if this is the removal of the bundle. Hubs before 0.8.0 leave it out. */
+  /** Is set if this is the removal of the bundle. */
   removes: z.exactOptional(z.literal(true)),
 });
 

@@ -117,7 +117,7 @@ export const statusView = z.object({
   /** Is true if runs or sites wait for a person, because the hub was restored. */
   isRestored: z.boolean(),
   entries: z.array(statusEntry),
-  /** Has the display names of the sites that the entries mention. Hubs send it from 0.11.0 on. */
+  /** Has the display names of the sites that the entries mention. */
   names: z.optional(z.record(siteId, z.string())),
   /**
    * Has the open alerts, with the undelivered and then the newest ones first. It is left out for a

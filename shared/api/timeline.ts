@@ -36,7 +36,7 @@ export const timelineView = z.object({
   until: timestamp,
   /** The entries are sorted by `at`. An entry may have begun before `since`. */
   entries: z.array(timelineEntry),
-  /** Has the display names of the sites that the entries mention. Hubs send it from 0.11.0 on. */
+  /** Has the display names of the sites that the entries mention. */
   names: z.optional(z.record(siteId, z.string())),
   /** Is set if faults from before this time are left out, because they are deleted or too many. */
   completeSince: z.optional(timestamp),

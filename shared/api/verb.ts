@@ -45,17 +45,11 @@ export const verbRequest = z.strictObject({
   wave: z.optional(dnsLabel),
   /** Names the site for `skip`, or the only site whose takeover `approve` is for. */
   site: z.optional(siteId),
-  /**
-   * Makes `start` roll out new site records only, so each site keeps its version. Hubs before 0.6.0
-   * refuse this field.
-   */
+  /** Makes `start` roll out new site records only, so each site keeps its version. */
   recordsOnly: z.optional(z.literal(true)),
 });
 
-/**
- * Is set if the hub had already received this request, and so changed nothing. Hubs before 0.5.0
- * leave it out.
- */
+/** Is set if the hub had already received this request, and so changed nothing. */
 const isRepeated = z.optional(z.literal(true));
 
 /** The answer shows the run as it is after the request. */
@@ -120,18 +114,15 @@ export const fleetVerbAnswer = z.object({
   runs: z.array(dnsLabel),
   /** Lists the runs that stay paused for a reason of their own. */
   left: z.array(z.object({ run: dnsLabel, why: z.string() })),
-  /** Lists the freezes that `resume` ended. Hubs before 0.5.0 leave it out. */
+  /** Lists the freezes that `resume` ended. */
   cancelled: z.optional(z.array(freezeDates)),
   /** Lists the changes that had waited since an upgrade of the hub, and are now allowed. */
   allowed: z.optional(z.array(siteChange)),
   /** Lists the changes that still wait, because `resume` has ended a pause or a freeze instead. */
   waiting: z.optional(z.array(siteChange)),
   isRepeated,
-  /**
-   * These fields give the hub's time and the pauses after the command. Hubs before 0.4.0 leave them
-   * out.
-   */
-  now: z.optional(timestamp),
+  /** These fields give the hub's time and the pauses after the command. */
+  now: timestamp,
   ...fleetPauseView.shape,
 });
 

@@ -6,13 +6,13 @@ import { listFirst } from "../list-first.ts";
 import { formatCount } from "../texts/labels.ts";
 import { type ReaderNow, withLocalTimes } from "../texts/time-text.ts";
 import { type Found, type Overview, SEVERITIES, type Severity, type SiteGroup, type Step } from "./cause.ts";
-import { type AnyFinding, detailOf, fleetRowOf, groupKey, rowOf, siteRowOf } from "./causes.ts";
+import { detailOf, fleetRowOf, groupKey, rowOf, siteRowOf } from "./causes.ts";
 
 /** A card describes one group of findings. It is an entry of the status, and a box on the page. */
 export interface Card extends Pick<FindingView, "cause" | "bundle" | "rollout" | "run" | "since"> {
   key: string;
   severity: Severity;
-  findings: readonly AnyFinding[];
+  findings: readonly FindingView[];
   title: string;
   /** Continues the title after a comma. */
   because?: string | undefined;
@@ -32,15 +32,15 @@ export interface Card extends Pick<FindingView, "cause" | "bundle" | "rollout" |
 const MAX_LINES = 3;
 export const MAX_NAMES = 4;
 
-export function allFindings({ findings = [], sites }: Pick<FleetView, "findings" | "sites">): FindingView[] {
-  return [...findings, ...sites.flatMap((site) => site.findings ?? [])];
+export function allFindings({ findings, sites }: Pick<FleetView, "findings" | "sites">): FindingView[] {
+  return [...findings, ...sites.flatMap((site) => site.findings)];
 }
 
 /** Returns the worst card first. What is normal is listed only under a card that explains it. */
-export function cardsOf(findings: readonly AnyFinding[], fleet: Overview, now: ReaderNow): Card[] {
+export function cardsOf(findings: readonly FindingView[], fleet: Overview, now: ReaderNow): Card[] {
   const keys = new Set(findings.filter(({ site }) => site === undefined).map(groupKey));
   const byParent = Map.groupBy(findings, ({ explainedBy = "" }) => (keys.has(explainedBy) ? explainedBy : null));
-  const cardsUnder = (group: readonly AnyFinding[] = []): Card[] =>
+  const cardsUnder = (group: readonly FindingView[] = []): Card[] =>
     [...Map.groupBy(group, groupKey)]
       .map(([key, same]) => cardOf(same, { explains: cardsUnder(byParent.get(key)), fleet, now }))
       .toSorted(byUrgency);
@@ -62,14 +62,14 @@ interface CardContext {
 }
 
 /** The findings must have the same key, and there must be at least one. */
-export function cardOf(findings: readonly AnyFinding[], context: CardContext): Card {
-  const first = findings[0] as AnyFinding;
+export function cardOf(findings: readonly FindingView[], context: CardContext): Card {
+  const first = findings[0] as FindingView;
   const { cause, bundle, rollout, run } = first;
   const sites = [...new Set(findings.flatMap(({ site }) => site ?? []))];
   const [since] = findings.flatMap((finding) => finding.since ?? []).toSorted();
   // A card is as urgent as what it explains, so that an outage never hides under a warning.
   const severity = SEVERITIES.find((each) => [rowOf(first), ...context.explains].some((of) => of.severity === each));
-  const group = findings as readonly (Found<unknown> & AnyFinding)[];
+  const group = findings as readonly (Found<unknown> & FindingView)[];
   return {
     key: groupKey(first),
     cause,
@@ -96,31 +96,31 @@ function fleetText(findings: readonly Found<unknown>[], { explains, fleet, now }
   return { title, because, lines: lines.map((line) => withLocalTimes(line, now)), next, steps };
 }
 
-function siteText(findings: readonly (Found<unknown> & AnyFinding)[], count: number, now: ReaderNow): Text {
-  const first = findings[0] as Found<unknown> & AnyFinding;
+function siteText(findings: readonly (Found<unknown> & FindingView)[], count: number, now: ReaderNow): Text {
+  const first = findings[0] as Found<unknown> & FindingView;
   const row = siteRowOf(first);
   const sites = formatCount(count, "site");
-  const detailed = () => ({ lines: detailLines(findings, now), linesNameSites: true });
-  if (first.message !== undefined) return { title: `${sites}: ${row.label}`, ...detailed(), steps: [] };
   const group: SiteGroup<unknown> = { findings, first, sites, either: (one, many) => (count === 1 ? one : many) };
   return {
     title: row.title(group),
-    ...(row.differsBySite ? detailed() : { lines: linesOf(findings, count, ({ words }) => words) }),
+    ...(row.differsBySite
+      ? { lines: detailLines(findings, now), linesNameSites: true }
+      : { lines: linesOf(findings, count, ({ words }) => words) }),
     next: row.next?.(group),
     steps: row.steps?.(group) ?? [],
   };
 }
 
 /** Says what the findings mean for their sites, and names the sites in each line. */
-export function detailLines(findings: readonly AnyFinding[], now: ReaderNow): string[] {
+export function detailLines(findings: readonly FindingView[], now: ReaderNow): string[] {
   return linesOf(findings, Number.POSITIVE_INFINITY, (finding) => detailOf(finding, now));
 }
 
 /** Sites that say the same share a line. A line for all `count` sites does not name them again. */
 function linesOf(
-  findings: readonly AnyFinding[],
+  findings: readonly FindingView[],
   count: number,
-  textOf: (finding: AnyFinding) => string | undefined,
+  textOf: (finding: FindingView) => string | undefined,
 ): string[] {
   const byText = [...Map.groupBy(findings, textOf)]
     .filter(([text]) => text !== undefined)

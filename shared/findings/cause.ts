@@ -1,7 +1,7 @@
 /** These types describe a row of the table of causes. */
 
 import type { FindingView, SiteState } from "../api/finding.ts";
-import type { Condition, FleetView, SiteCause } from "../api/fleet.ts";
+import type { FleetView } from "../api/fleet.ts";
 import type { SiteVerb, Verb } from "../run-verbs.ts";
 import type { ReaderNow } from "../texts/time-text.ts";
 
@@ -67,8 +67,6 @@ export interface SiteGroup<Facts> {
 export interface SiteRow<Facts> extends Row {
   /** A cause without a state is a remark, which does not change the state of its site. */
   state?: SiteState;
-  /** The API has had these codes since before it had findings. */
-  released?: readonly [Condition, SiteCause];
   /** Follows the name of the site, and is followed by the finding's words. */
   what(finding: Found<Facts>, now: ReaderNow): string;
   title(group: SiteGroup<Facts>): string;
@@ -84,7 +82,8 @@ export interface SiteRow<Facts> extends Row {
 }
 
 /** The texts of runs, rollouts and versions are written from these parts of the fleet's view. */
-export type Overview = Pick<FleetView, "runs" | "rollouts" | "crashes" | "paused" | "freezes" | "findings">;
+export type Overview = Pick<FleetView, "runs" | "rollouts" | "crashes"> &
+  Partial<Pick<FleetView, "paused" | "freezes" | "findings">>;
 
 export interface FleetText {
   /** This is short enough for the first line of the status. */

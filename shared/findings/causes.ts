@@ -64,12 +64,8 @@ export function rowOf(finding: FindingView): SiteRow<unknown> | FleetRow<unknown
   return finding.site === undefined ? fleetRowOf(finding) : siteRowOf(finding);
 }
 
-/** A hub before 0.8.0 sends a finished `message` in place of the facts. */
-export type AnyFinding = FindingView & { message?: string };
-
 /** Says what a finding means for its site, in a text that can follow the site's name. */
-export function detailOf(finding: AnyFinding, now: ReaderNow): string {
-  if (finding.message !== undefined) return finding.message;
+export function detailOf(finding: FindingView, now: ReaderNow): string {
   const what = siteRowOf(finding).what(finding as Found<unknown>, now);
   return finding.words === undefined ? what : `${what}: ${finding.words}`;
 }

@@ -1,13 +1,10 @@
-/**
- * These detectors find the trouble of runs, rollouts, versions and the hub. They read what hubs of
- * all releases send, so `skerry` also runs them on the answer of a hub that has no findings.
- */
+/** These detectors find the trouble of runs, rollouts, versions and the hub. */
 
 import type { FleetView, RunView } from "../api/fleet.ts";
 import { ROLLOUT_WARNINGS } from "../api/standing.ts";
 import { formatTimestamp } from "../documents/schema-types.ts";
 import { needsPerson, usedDependencies } from "../texts/dependency-text.ts";
-import { blockersOf, judgeByBlockers } from "../texts/verdict.ts";
+import { judgeByBlockers } from "../texts/verdict.ts";
 import type { WaitingMachine } from "../texts/waiting-machines.ts";
 import { type Finding, groupKey } from "./causes.ts";
 
@@ -25,11 +22,11 @@ export type RunCause =
   | "approval";
 
 interface Run extends Pick<RunView, "id" | "rollout" | "bundle" | "because" | "blockers" | "since"> {
-  /** This is null if the run has no finding. The answer of a hub before 0.8.0 lacks it. */
-  cause?: RunCause | null;
+  /** This is null if the run has no finding. */
+  cause: RunCause | null;
 }
 
-export interface FleetState extends Pick<FleetView, "dependencies" | "problems" | "restored" | "paused" | "freezes"> {
+export interface FleetState extends Pick<FleetView, "dependencies" | "restored" | "paused" | "freezes"> {
   runs: readonly Run[];
   rollouts: FleetView["rollouts"];
   crashes?: FleetView["crashes"];
@@ -75,7 +72,7 @@ export function crashingVersions({ crashes = [] }: Pick<FleetState, "crashes">):
 
 function waitingRuns(fleet: FleetState): Finding[] {
   return fleet.runs.flatMap((run) => {
-    const { cause = causeAtOlderHub(run, fleet.paused) } = run;
+    const { cause } = run;
     if (cause === null) return [];
     const { id, rollout, bundle, since } = run;
     const explainedBy = run.because.kind === "paused" ? explanationOfPause(run, fleet) : undefined;
@@ -90,17 +87,9 @@ function revertedVersionsInUse({ runs }: FleetState): Finding[] {
   );
 }
 
-function causeAtOlderHub(run: Run, paused: FleetState["paused"]): RunCause | null {
-  const verdict = judgeByBlockers({ status: run.because, blockers: blockersOf(run, paused) });
-  if (!verdict.needsPerson) return null;
-  if (run.because.kind === "approval") return "approval";
-  if ("conflict" in run.because) return "run-conflict";
-  return verdict.hasFailed ? "run-failed" : "run-paused";
-}
-
 /** Another finding explains a pause only if the run would go on without that finding. */
 function explanationOfPause(run: Run, fleet: FleetState): string | undefined {
-  const blockers = blockersOf(run, fleet.paused);
+  const { blockers = [] } = run;
   const needsOnly = (...kinds: string[]): boolean =>
     !judgeByBlockers({ status: run.because, blockers: blockers.filter(({ kind }) => !kinds.includes(kind)) })
       .needsPerson;
@@ -125,15 +114,15 @@ function rolloutFiles({ rollouts }: FleetState): Finding[] {
   ]);
 }
 
-function pausedFleet({ paused, freezes = [] }: FleetState): Finding[] {
-  if (paused == null) return [];
+function pausedFleet({ paused, freezes }: FleetState): Finding[] {
+  if (paused === null) return [];
   const isFrozen = paused.by.every(({ isFreeze }) => isFreeze);
   const ends = freezes.filter(({ hasBegun }) => hasBegun).map(({ until }) => until);
   const until = isFrozen && !ends.includes(null) ? (ends.toSorted().at(-1) ?? null) : null;
   return [{ cause: "fleet-paused", since: paused.since, facts: { isFrozen, until } }];
 }
 
-function plannedFreezes({ freezes = [] }: FleetState): Finding[] {
+function plannedFreezes({ freezes }: FleetState): Finding[] {
   return freezes
     .filter(({ hasBegun }) => !hasBegun)
     .map(({ from, until, who, reason }) => ({ cause: "freeze-planned", words: reason, facts: { from, until, who } }));

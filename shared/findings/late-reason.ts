@@ -6,7 +6,6 @@ import type { RunView } from "../api/fleet.ts";
  */
 export const REASON_WAIT_MS = 30_000;
 
-/** A hub of version 0.1.0 sends no `reasons` at all, so nobody needs to wait for them. */
-export function lacksReason({ because, reasons }: Pick<RunView, "because"> & Partial<RunView>): boolean {
-  return because.kind === "paused" && "failed" in because.why && reasons?.length === 0;
+export function lacksReason({ because, reasons }: Pick<RunView, "because" | "reasons">): boolean {
+  return because.kind === "paused" && "failed" in because.why && reasons.length === 0;
 }

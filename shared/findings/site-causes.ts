@@ -50,7 +50,7 @@ export function releaseStep({ findings, first: { site = "" } }: SiteGroup<undefi
   return findings.length === 1 ? [{ kind: "site", verb: "release", site }] : [];
 }
 
-/** Hubs before 0.9.0 send none of these facts about an offline site. */
+/** These are the facts about an offline site. */
 export type Silence = {
   /** The silence counts from this time, which leaves out the time when the hub was down. */
   countedFrom?: string;
@@ -79,7 +79,7 @@ export function staysText(bundle = ""): string {
 }
 
 const UNHEALTHY = { severity: "error", state: "unhealthy", alert: "stuck" } as const;
-const UNKNOWN = { severity: "warning", state: "unknown", released: ["unknown", "no-report"] } as const;
+const UNKNOWN = { severity: "warning", state: "unknown" } as const;
 
 export const SITE_CAUSES = {
   retired: siteRow({
@@ -92,7 +92,6 @@ export const SITE_CAUSES = {
   cloned: siteRow({
     ...UNHEALTHY,
     label: "copied disk",
-    released: ["failed", "cloned"],
     isOfAgent: true,
     what: ({ site }) =>
       `two machines connect as this site, because a disk was copied; switch the copy off, then run ${command(`site release ${site}`)}`,
@@ -104,7 +103,6 @@ export const SITE_CAUSES = {
   storage: siteRow({
     ...UNHEALTHY,
     label: "cannot write to its disk",
-    released: ["failed", "storage"],
     isOfAgent: true,
     what: () => "cannot write to its disk, and starts no update",
     title: ({ sites, either }) => `${sites} cannot write to ${either("its disk", "their disks")}`,
@@ -112,7 +110,6 @@ export const SITE_CAUSES = {
   cycle: siteRow({
     ...UNHEALTHY,
     label: "cannot reconcile",
-    released: ["failed", "cycle"],
     isOfAgent: true,
     what: () => "cannot reconcile",
     title: ({ sites }) => `The agent cannot reconcile at ${sites}`,
@@ -121,7 +118,6 @@ export const SITE_CAUSES = {
     severity: "error",
     state: "cannot-roll-back",
     label: "cannot roll back",
-    released: ["failed", "not-reverted"],
     alert: "stuck",
     what: (found) => `cannot roll back from ${nameOf(found)}`,
     title: (group) => `${group.sites} cannot roll back from ${namesOf(group)}, which was reverted`,
@@ -129,7 +125,6 @@ export const SITE_CAUSES = {
   failed: siteRow<Failure>({
     ...UNHEALTHY,
     label: "update failed",
-    released: ["failed", "failed"],
     what: (found) => `${nameOf(found)} has failed, and no working version runs`,
     title: (group) =>
       `${group.findings.every(({ facts }) => facts.removes) ? `The removal of ${group.first.bundle}` : namesOf(group)} has failed at ${group.sites}, where no working version runs`,
@@ -139,7 +134,6 @@ export const SITE_CAUSES = {
   stuck: siteRow<Failure>({
     ...UNHEALTHY,
     label: "rollback is stuck",
-    released: ["failed", "failed"],
     what: ({ bundle }) => `the rollback of ${bundle} is stuck`,
     title: ({ sites, first }) => `The rollback of ${first.bundle} is stuck at ${sites}`,
     next: retryAdvice,
@@ -147,7 +141,6 @@ export const SITE_CAUSES = {
   failing: siteRow<Failure>({
     ...UNHEALTHY,
     label: "rolling back",
-    released: ["failed", "failed"],
     what: (found) => `is rolling back from ${nameOf(found)}`,
     title: (group) => `${group.sites} ${group.either("is", "are")} rolling back from ${namesOf(group)}`,
   }),
@@ -155,7 +148,6 @@ export const SITE_CAUSES = {
     severity: "warning",
     state: "rolled-back",
     label: "rolled back",
-    released: ["failed", "failed"],
     alert: "stuck",
     what: (found) => `has rolled back from ${nameOf(found)}${backTo(found.facts.runs)}`,
     title: (group) =>
@@ -166,7 +158,6 @@ export const SITE_CAUSES = {
     severity: "warning",
     state: "refused",
     label: "refused an update",
-    released: ["failed", "failed"],
     alert: "stuck",
     what: (found) => `has refused ${nameOf(found)}`,
     title: (group) => `${group.sites} ${group.either("has", "have")} refused ${namesOf(group)}`,
@@ -175,7 +166,6 @@ export const SITE_CAUSES = {
     severity: "normal",
     state: "offline",
     label: "offline",
-    released: ["offline", "offline"],
     alert: "offline",
     what: ({ since, facts: { usualEnd, isUsual, unhealthy } = {} }, now) =>
       [
@@ -194,7 +184,6 @@ export const SITE_CAUSES = {
     severity: "normal",
     state: "offline",
     label: "updated by USB drive",
-    released: ["offline", "offline"],
     what: ({ since = "" }, now) => `is updated by USB drive, and was last visited ${atTime(since, now)}`,
     title: ({ sites, either }) => `${sites} ${either("is", "are")} updated by USB drive`,
   }),
@@ -221,7 +210,6 @@ export const SITE_CAUSES = {
   "rolling-back": siteRow({
     ...UNHEALTHY,
     label: "rolling back",
-    released: ["moving", "updating"],
     what: ({ bundle }) => `is rolling ${bundle} back`,
     title: ({ sites, either, first }) => `${sites} ${either("is", "are")} rolling ${first.bundle} back`,
   }),
@@ -229,7 +217,6 @@ export const SITE_CAUSES = {
     severity: "normal",
     state: "updating",
     label: "updating",
-    released: ["moving", "updating"],
     alert: "stuck",
     what: ({ bundle }) => `has not finished the update of ${bundle}`,
     title: ({ sites, either, first }) => `${sites} ${either("has", "have")} not finished the update of ${first.bundle}`,
@@ -238,7 +225,6 @@ export const SITE_CAUSES = {
     severity: "normal",
     state: "waiting",
     label: "update has not started",
-    released: ["moving", "updating"],
     alert: "stuck",
     what: ({ bundle }) => `has not started the update of ${bundle}`,
     title: ({ sites, either, first }) => `${sites} ${either("has", "have")} not started the update of ${first.bundle}`,
@@ -246,21 +232,18 @@ export const SITE_CAUSES = {
   unhealthy: siteRow({
     ...UNHEALTHY,
     label: "unhealthy objects",
-    released: ["unhealthy", "objects"],
     what: ({ bundle }) => `${bundle} is not healthy`,
     title: ({ sites, first }) => `${first.bundle} is unhealthy at ${sites}`,
   }),
   "held-empty": siteRow({
     ...UNHEALTHY,
     label: "lacks a bundle",
-    released: ["unhealthy", "missing"],
     what: ({ bundle }) => `lacks the bundle ${bundle}, and gets it when its hold has ended`,
     title: ({ sites, either, first }) => `${sites} ${either("lacks", "lack")} ${first.bundle} until a hold has ended`,
   }),
   missing: siteRow<Lag>({
     ...UNHEALTHY,
     label: "lacks a bundle",
-    released: ["unhealthy", "missing"],
     what: lagText,
     title: ({ sites, first }) => `${first.bundle} is missing at ${sites}`,
     differsBySite: true,
@@ -270,7 +253,6 @@ export const SITE_CAUSES = {
     severity: "notice",
     state: "waiting",
     label: "waits for its first version",
-    released: ["moving", "updating"],
     alert: "stuck",
     what: lagText,
     title: ({ sites, either, first }) => `${sites} ${either("waits", "wait")} for a first version of ${first.bundle}`,
@@ -280,7 +262,6 @@ export const SITE_CAUSES = {
     severity: "error",
     state: "unhealthy",
     label: "node problem",
-    released: ["unhealthy", "node"],
     alert: "node",
     what: ({ facts }, now) => facts.nodes.map((node) => `node ${node.name} is ${nodeState(node, now)}`).join(", "),
     title: ({ sites }) => `A node is not ready or under pressure at ${sites}`,
@@ -290,7 +271,6 @@ export const SITE_CAUSES = {
     severity: "normal",
     state: "waiting",
     label: "signed delay",
-    released: ["moving", "delayed"],
     what: ({ bundle }) => `starts the update of ${bundle} later`,
     title: ({ sites, either, first }) => `${sites} ${either("starts", "start")} the update of ${first.bundle} later`,
   }),

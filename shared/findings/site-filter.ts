@@ -1,10 +1,11 @@
 /** The API, `skerry site ls` and the page select sites with this filter. */
 import { type FindingView, SITE_STATES } from "../api/finding.ts";
-import { CONDITIONS, type SiteView } from "../api/fleet.ts";
+import { type SiteView } from "../api/fleet.ts";
 import { type Cause, SITE_ROWS } from "./causes.ts";
+import { groupOfSite, STATE_GROUPS } from "./state-groups.ts";
 
-/** The conditions `failed` and `moving` are not shown as states, but they still select sites. */
-export const STATE_WORDS: readonly string[] = [...new Set([...SITE_STATES, ...CONDITIONS])];
+/** The groups `failed` and `moving` are not shown as states, but they still select sites. */
+export const STATE_WORDS: readonly string[] = [...new Set([...SITE_STATES, ...STATE_GROUPS])];
 
 /** `behind` stands for all causes that begin with it. */
 export const CAUSE_WORDS: readonly string[] = [...SITE_ROWS.keys(), "behind"];
@@ -22,18 +23,17 @@ export interface SiteFilter {
   bundle?: string | undefined;
 }
 
-type Site = Pick<SiteView, "state" | "condition" | "findings">;
+type Site = Pick<SiteView, "state" | "findings">;
 
 /** `now` is the time on the hub's clock, in ms. */
 export function matchesFilter(site: Site, { states, causes, offlineFor, bundle }: SiteFilter, now: number): boolean {
   const has = (test: (finding: FindingView) => boolean): boolean =>
-    site.findings?.some((finding) => test(finding) && (finding.bundle ?? bundle) === (bundle ?? finding.bundle)) ===
-    true;
-  // The word `crashing` was released for all sites with a crash in the last day.
+    site.findings.some((finding) => test(finding) && (finding.bundle ?? bundle) === (bundle ?? finding.bundle));
+  // The word `crashing` selects all sites with a crash in the last day.
   const isIn = (word: string): boolean =>
     word === "crashing"
       ? has(({ cause }) => CRASH_CAUSES.includes(cause as Cause))
-      : site.state === word || site.condition === word;
+      : site.state === word || groupOfSite(site) === word;
   const hasCause = (word: string): boolean =>
     has(({ cause }) => cause === word || (word === "behind" && cause.startsWith("behind-")));
   return (

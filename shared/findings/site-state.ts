@@ -5,6 +5,7 @@ import type { Label } from "../texts/labels.ts";
 import { countHealth, type Health } from "../texts/site-health.ts";
 import { SEVERITIES, type Severity } from "./cause.ts";
 import { siteRowOf } from "./causes.ts";
+import { groupOfSite } from "./state-groups.ts";
 
 export const STATE_LABELS: Readonly<Record<SiteState, Label>> = {
   retired: { text: "retired", icon: "dash", tone: "none" },
@@ -69,7 +70,7 @@ export function healthOfState(state: SiteState, bundles: readonly { state: strin
 export function fleetHealth(sites: readonly SiteView[]): HealthCounts {
   const failed = sites.filter((site) => {
     const state = shownState(site);
-    return site.condition === "failed" && ["offline", "unknown", "cannot-roll-back"].includes(state);
+    return groupOfSite(site) === "failed" && ["offline", "unknown", "cannot-roll-back"].includes(state);
   }).length;
   const counts = countHealth(sites.map((site) => healthOfState(shownState(site), site.bundles)));
   return { ...counts, ...(failed > 0 && { failed }) };

@@ -61,14 +61,9 @@ export function needsPerson({ state }: DependencyView): boolean {
   return state !== "ok" && state !== "unused";
 }
 
-/** Leaves out what the hub runs without. Hubs before 0.6.0 name only the failed dependencies. */
-export function usedDependencies({
-  dependencies,
-  problems = [],
-}: Pick<FleetView, "dependencies" | "problems">): DependencyView[] {
-  const all: DependencyView[] =
-    dependencies ?? problems.map(({ code, message }) => ({ name: code, state: "failed", message }));
-  return all.filter(({ state, untried }) => state !== "unused" || untried === true);
+/** Leaves out what the hub runs without. */
+export function usedDependencies({ dependencies }: Pick<FleetView, "dependencies">): DependencyView[] {
+  return dependencies.filter(({ state, untried }) => state !== "unused" || untried === true);
 }
 
 export function stateText({ state, untried }: DependencyView): string {

@@ -34,7 +34,7 @@ export function isRestored({ restored, runs, sites }: Pick<FleetView, "restored"
   return (
     restored !== undefined ||
     runs.some((run) => blockersOf(run).some(({ kind }) => kind === "restore")) ||
-    sites.some(({ behind }) => behind?.some(({ reason }) => reason === "restore"))
+    sites.some(({ behind }) => behind.some(({ reason }) => reason === "restore"))
   );
 }
 
@@ -45,7 +45,7 @@ export function isRestored({ restored, runs, sites }: Pick<FleetView, "restored"
 export function freezesEndedByResume(
   fleet: Pick<FleetView, "paused" | "freezes" | "restored" | "runs" | "sites">,
 ): FreezeView[] {
-  const { paused, freezes = [] } = fleet;
+  const { paused, freezes } = fleet;
   if (paused?.by.every(({ isFreeze }) => isFreeze) !== true || isRestored(fleet)) return [];
   return freezes.filter(({ hasBegun }) => hasBegun);
 }

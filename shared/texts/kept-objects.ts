@@ -10,7 +10,7 @@ export interface KeptGroup {
 
 export function keptGroups(sites: readonly SiteView[]): KeptGroup[] {
   const groups = new Map<string, KeptGroup>();
-  for (const { id, kept = [] } of sites.filter(({ condition }) => condition !== "retired")) {
+  for (const { id, kept = [] } of sites.filter(({ state }) => state !== "retired")) {
     for (const entry of kept) {
       const key = [entry.bundle, entry.object, entry.message].join("\n");
       const group = groups.get(key) ?? { ...entry, sites: [] };

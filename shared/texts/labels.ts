@@ -3,7 +3,6 @@ import type { RunSummary } from "../api/rollout.ts";
 import type { Failure, SiteNote } from "../api/run-status.ts";
 import type { SiteObjectList } from "../api/site.ts";
 import { downloadsImages, type SiteOutcome } from "../documents/rollout.ts";
-import { EVENT_KINDS, type EventKind } from "../messages/event.ts";
 import { type BundleFlag } from "../messages/report.ts";
 import type { SiteVerb, Verb } from "../run-verbs.ts";
 import { eventOriginText } from "./change-text.ts";
@@ -135,7 +134,7 @@ export function targetName({ version, removes }: Release): string {
   return removes ? "the removal" : version;
 }
 
-/** For example: `stable 1.2.0, candidate 1.3.0, 2 sites behind`. It is null for older hubs. */
+/** For example: `stable 1.2.0, candidate 1.3.0, 2 sites behind`. It is null without a standing. */
 export function standingText({ stable, candidate, isStopped, behind = 0 }: RolloutView): string | null {
   if (stable === undefined) return null;
   const hasOtherValues =
@@ -265,11 +264,6 @@ export function eventText(event: Pick<EventView, "kind" | "code" | "words" | "or
   // Agents send only the number of the assignment, which means nothing to a reader.
   if (kind === "assigned") return "received new instructions from the hub";
   return code === null ? words : (words?.replace(new RegExp(`(^|: )${code}: `), "$1") ?? null);
-}
-
-/** Returns the most exact kind of the event that this program knows. */
-export function eventKindOf({ kind, exactKind }: Pick<EventView, "kind" | "exactKind">): EventKind {
-  return EVENT_KINDS.find((known) => known === exactKind) ?? kind;
 }
 
 /**

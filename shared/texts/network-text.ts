@@ -32,7 +32,6 @@ const SETTINGS: Readonly<Record<SettingsView["state"], string>> = {
   "in-use": "in use:",
   waiting: "waiting, because",
   "given-up": "given up for now, because",
-  "agent-too-old": "not in use, because",
 };
 
 export function settingsText({ state, text }: SettingsView): string {
@@ -51,4 +50,4 @@ export function reconnectText(everySeconds: number): string {
 }
 
 export const RECONNECT_ADVICE =
-  "Check the line and its MTU, and whether the agent restarts. Behind a NAT, an agent before 0.6.0 needs an upgrade or a shorter `keepalive`.";
+  "Check the line and its MTU, and whether the agent restarts. Behind a NAT, try a shorter `keepalive`.";

@@ -10,7 +10,7 @@ const MAX_NAMES = 3;
 
 /**
  * For example: `51 of 400 sites are updated, and pos is unhealthy at 2 sites.` Returns null
- * if the hub is too old to say which bundle is unhealthy, and for an archived run.
+ * for an archived run.
  */
 export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
   const { bundle, unhealthy, removes } = run;

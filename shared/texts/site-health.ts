@@ -2,8 +2,8 @@ import type { BundleState, BundleView, HealthCounts } from "../api/fleet.ts";
 import { isHealthy } from "../messages/report.ts";
 
 /**
- * Health answers the first question in an incident: do the site's applications work right now? It
- * differs from the site's condition, which is `failed` even after a successful rollback.
+ * Health answers the first question in an incident: do the site's applications work right now? A
+ * site that has rolled back is therefore healthy.
  */
 export type Health = "healthy" | "updating" | "unhealthy" | "offline" | "unknown";
 

@@ -35,7 +35,7 @@ const isHeld = ({ version, site, bundle }: Pick<RunFacts, "version" | "site" | "
   if (site.owner !== undefined && !hasHold(site, bundle)) return `gets ${version} when its owner lets it start`;
   const suspension = site.held === null ? describeSuspensions(suspensionsOf(site, bundle.bundle)) : null;
   return suspension === null
-    ? `is held, and gets ${version} after that${detail(site.cause?.code === "cloned" ? null : site.held)}`
+    ? `is held, and gets ${version} after that${detail(site.findings.some(({ cause }) => cause === "cloned") ? null : site.held)}`
     : `gets ${version} later: ${suspension}`;
 };
 const hasHold = (site: SiteView, { bundle }: BundleView) =>

@@ -17,7 +17,10 @@ const WITHOUT: readonly SiteOutcome[] = ["pending", "preparing", "ready"];
 const ACCEPTED_BY_RESUME: ReadonlySet<string> = new Set(["suspect", "broken", "silent"]);
 
 /** Says what pausing or resuming the whole fleet will do. */
-export function fleetVerbEffect({ runs, paused }: Pick<FleetView, "runs" | "paused">, verb: FleetVerb): string {
+export function fleetVerbEffect(
+  { runs, paused }: Pick<FleetView, "runs"> & Partial<Pick<FleetView, "paused">>,
+  verb: FleetVerb,
+): string {
   const kinds = new Set(paused?.by.map(({ isFreeze }) => isFreeze === true));
   if (verb === "resume" && kinds.size > 1)
     return "The pause without dates ends. The freeze still holds, so no run continues.";

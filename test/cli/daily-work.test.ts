@@ -1,18 +1,10 @@
-import { once } from "node:events";
 import { writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { getRequestListener } from "@hono/node-server";
 import { parse } from "csv-parse/sync";
-import { Hono } from "hono";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse as parseYaml } from "yaml";
 import type { CliContext } from "../../cli/context.ts";
 import { printSites } from "../../cli/inspect/site-table.ts";
-import { problemFromError } from "../../hub/http/problem-response.ts";
-import { siteVerbRequest } from "../../shared/api/verb.ts";
-import { validate } from "../../shared/documents/validate.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 
 /** The questions that an operator asks each day, to a hub with its real engine, store and API. */
@@ -110,7 +102,7 @@ test("a list for my boss", async () => {
   expect(rows).toHaveLength(5);
   expect(rows[3]).toMatchObject({
     site: "s-4",
-    condition: "offline",
+    "site state": "offline",
     region: "south",
     pos: "1.0.0",
     "why not": `has been offline since 2026-11-02 09:00 UTC; ${WAITS}`,
@@ -284,22 +276,6 @@ test.each([
   expect(result).toMatchObject({ code, err: [expect.stringContaining(words)] });
 });
 
-test("a hub that knows no dates is named as too old for a freeze", async () => {
-  // Hubs up to 0.3.0 check the request with the schema of a verb for a site.
-  const app = new Hono().onError((error) => problemFromError(error));
-  app.post("/api/v1/fleet/pause", async (context) =>
-    context.json(validate(siteVerbRequest, await context.req.json(), "request")),
-  );
-  const server = createServer(getRequestListener(app.fetch));
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const hub = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const { err } = await fleet.skerry("fleet", "pause", "--until", "2h", "--reason", "x", "--who", "bob", "--hub", hub);
-  server.close();
-  expect(err).toEqual([
-    expect.stringMatching(/^unsupported: this hub is too old for a freeze, and has changed nothing/),
-  ]);
-});
-
 test("hold a site, and see which ones are held", async () => {
   const held = "stocktaking (bob (by the hub's token), at the hub)";
   expect(await answer("site hold s-5 --reason stocktaking --who bob")).toEqual([
@@ -332,16 +308,16 @@ test("what needs me, and is anything about to run out?", async () => {
   const status = JSON.parse((await answer("fleet status -o json")).join("\n"));
   expect(status).toMatchObject({
     sites: 5,
-    conditions: { failed: 1 },
+    states: { "rolled-back": 1 },
     attention: [{ reason: expect.stringContaining("s-2") }],
   });
 });
 
-test("a crash is an event of its own kind, which the API names so that released clients can read it", async () => {
+test("a crash is an event of its own kind", async () => {
   const words = "container till was killed for its memory (OOMKilled, exit code 137)";
   await fleet.lab.site("s-3").event({ number: 1, at: "2026-11-02T08:00:00Z", kind: "crashed", bundle: "pos", words });
   await fleet.lab.settle();
   expect((await answer("fleet events --site s-3")).at(-1)).toMatch(/ crashed +s-3: pos: container till was killed/);
   const events = JSON.parse((await answer("fleet events --site s-3 -o json")).join("\n"));
-  expect(events.at(-1)).toMatchObject({ kind: "source", exactKind: "crashed", words });
+  expect(events.at(-1)).toMatchObject({ kind: "crashed", words });
 });

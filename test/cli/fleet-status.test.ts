@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { statusLines } from "../../cli/commands/fleet/status-text.ts";
-import { fleetWithFindings } from "../../cli/old-releases/older-hub.ts";
 import type { FleetView, RunView } from "../../shared/api/fleet.ts";
 import { statusOf } from "../../shared/findings/status/fleet-status.ts";
 import { runHeadline } from "../../shared/texts/run-headline.ts";
@@ -176,17 +175,6 @@ test.each([60, 80])("the status fits a terminal of %i columns, and breaks no com
   const text = textOf((await pausedByFailure()).fleet(), columns);
   expect(text.split("\n").filter((line) => line.length > columns)).toEqual([]);
   expect(text).toContain("`skerry revert pos --reason TEXT`");
-});
-
-test("with a hub that has no findings, the status has the same states and names the same trouble", async () => {
-  const lab = await pausedByFailure();
-  await lab.hub.actOnSite({ site: "s-2", verb: "hold", ...BY_ADA });
-  await lab.disconnect("s-4");
-  const { findings: _, ...fleet } = lab.fleet();
-  const sites = fleet.sites.map(({ findings: _findings, state: _state, ...released }) => released);
-  const text = textOf(fleetWithFindings({ ...fleet, sites }, ""));
-  expect(text).toMatch(/^shops: pos 1.1.0 is paused\.\n4 sites: 2 healthy, 1 offline, 1 rolled back\n/);
-  expect(text).toMatch(/failed at 1 of 1 sites.*skerry revert pos.*held from the hub: s-2/s);
 });
 
 test("a cause and a state of a newer hub are shown, although this program does not know them", async () => {

@@ -1,13 +1,4 @@
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { getRequestListener } from "@hono/node-server";
-import { Hono } from "hono";
 import { expect, onTestFinished, test } from "vitest";
-import * as z from "zod/mini";
-import { problemFromError } from "../../hub/http/problem-response.ts";
-import { verbRequest } from "../../shared/api/verb.ts";
-import { validate } from "../../shared/documents/validate.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 
 const BY = ["--reason", "new passwords", "--who", "ada"];
@@ -57,22 +48,4 @@ test("the same start is a repetition only within ten minutes", async () => {
   });
   fleet.lab.clock.advance(600_000);
   expect(await fleet.skerry(...START)).toMatchObject({ code: 1 });
-});
-
-test("with a hub before 0.6.0, start still asks, and --records-only names the hub as too old", async () => {
-  const fleet = await revertedFleet();
-  const text = await (await fetch(`${fleet.url}/api/v1/rollouts`)).text();
-  const rollouts = JSON.parse(text, (key, value) => (["isStopped", "stable"].includes(key) ? undefined : value));
-  const request = z.omit(verbRequest, { recordsOnly: true });
-  const app = new Hono().onError((error) => problemFromError(error));
-  app.get("/api/v1/rollouts", (context) => context.json(rollouts));
-  app.post("*", async (context) => context.json(validate(request, await context.req.json(), "request")));
-  const server = createServer(getRequestListener(app.fetch));
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void server.close());
-  const start = [...START, "--hub", `http://127.0.0.1:${(server.address() as AddressInfo).port}`];
-  expect((await fleet.skerryInTerminal("n", ...start)).err).toContain("Lift the stop? [y/N] ");
-  expect((await fleet.skerry(...start, "--records-only")).err).toEqual([
-    expect.stringMatching(/^unsupported: this hub is too old for --records-only, and has changed nothing/),
-  ]);
 });

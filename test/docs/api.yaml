@@ -7,7 +7,7 @@ intro: |
   curl -H "Authorization: Bearer $TOKEN" "https://hub.example.com/api/v1/sites?selector=ring=lab&state=failed,offline"
   ```
 
-  - Answers are JSON. New fields may be added: ignore those that you do not know.
+  - Answers are JSON. [Later releases](releases.md) add fields and codes, so accept unknown ones.
   - Times are RFC 3339 in UTC, durations are whole seconds, and unknown values are `null`.
   - A refusal is a problem (RFC 9457) with a [code](errors.md#answers-of-the-api).
   - A list with `next` has more pages: send its value as `cursor`, or as `before` for events.

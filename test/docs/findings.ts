@@ -1,5 +1,8 @@
 import * as z from "zod/mini";
+import { CAUSE_LABELS, labelsOf } from "../../hub/metrics/cause-labels.ts";
+import type { Finding } from "../../shared/findings/causes.ts";
 import { FLEET_ROWS, SITE_ROWS } from "../../shared/findings/causes.ts";
+import { groupOf } from "../../shared/findings/state-groups.ts";
 import { markdown, readTexts, table } from "./reference.ts";
 
 const findingTexts = z.strictObject({
@@ -18,9 +21,9 @@ export function findingsPage(): string {
   const alertOf = (cause: string, alert: object | string = ""): string =>
     typeof alert === "object" ? cause : alert === "part" ? "the name of the dependency" : alert;
   const ofSites = [...SITE_ROWS].filter(([cause]) => !cause.startsWith("behind-"));
-  const siteRows = ofSites.map(([cause, { label, severity, state = "", alert, released = [] }]) => ({
+  const siteRows = ofSites.map(([cause, { label, severity, state = "", alert }]) => ({
     always: [`\`${cause}\``, meanings[cause] ?? label, severity, alertOf(cause, alert)],
-    ofState: [state, released.map((code) => `\`${code}\``).join(", ")],
+    ofState: [state, inMetrics(cause)],
   }));
   const setsState = ({ ofState }: (typeof siteRows)[number]) => ofState.some((cell) => cell !== "");
   return markdown([
@@ -28,7 +31,7 @@ export function findingsPage(): string {
     intro,
     "## Findings of a site",
     table(
-      ["Cause", "Meaning", "Severity", "Alert", "State", "`condition` and `cause` in JSON"],
+      ["Cause", "Meaning", "Severity", "Alert", "State", "`state` and `cause` in metrics"],
       siteRows.filter(setsState).map(({ always, ofState }) => [...always, ...ofState]),
     ),
     "These findings do not change a site's state:",
@@ -48,4 +51,11 @@ export function findingsPage(): string {
     ),
     rules,
   ]);
+}
+
+/** Returns the labels under which the metrics `sites` and `sites_not_healthy` count the cause. */
+function inMetrics(cause: string): string {
+  const finding = { cause } as Finding;
+  const group = groupOf(finding);
+  return group === null ? "" : `\`${group}\`, \`${labelsOf([finding], CAUSE_LABELS).join()}\``;
 }

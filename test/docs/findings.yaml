@@ -80,8 +80,9 @@ intro: |
 
   `skerry site ls` filters with `--state` and `--cause`. Two states select a few more sites than show
   them, because scripts rely on that: `crashing` selects every site with a crash in the last day, and
-  `healthy` includes the sites that are shown as `crashing`. `--state` also takes the conditions
-  `failed` and `moving`.
+  `healthy` includes the sites that are shown as `crashing`. `--state` also takes `failed` and
+  `moving`, which select sites as the metric `sites` counts them: by the first of their findings that
+  has a value in the last column below.
 # The tables show the short label of each cause, unless it has a text here.
 meanings:
   barred: gets no versions, because its record is not valid
@@ -146,8 +147,6 @@ rules: |
   people see, and only they include silence: an outage is the entry with the `key` `outage`.
   `GET /api/v1/status` has the same entries.
 
-  The older fields are computed from the findings. `causes` lists the older name of each finding,
-  and the first one (`cause`) sets the `condition`. `attention` has the entries that need a person,
+  `attention` has the entries that need a person,
   except those in `ending`. `health` counts the sites that are `unhealthy` or install a version, and
-  its `silent` counts `offline` and `unknown` sites together. A hub before 0.8.0 sends no findings, so
-  `skerry` derives them from these fields, with shorter texts.
+  its `silent` counts `offline` and `unknown` sites together.

@@ -61,10 +61,10 @@ test("the upgrade from the agent 0.7.0 restarts no Pod, pauses no run and leaves
   }
   await patch(stopped, "kubectl", { replicas: 0 }, "/scale");
 
-  const conditions = new Set<string>();
+  const states = new Set<string>();
   const look = async () => {
     const view = await hub.view();
-    for (const { condition } of view.sites) conditions.add(condition);
+    for (const { state } of view.sites) states.add(state);
     return view;
   };
   /** An agent that has healed a ConfigMap has compared its whole bundle with the cluster. */
@@ -74,7 +74,7 @@ test("the upgrade from the agent 0.7.0 restarts no Pod, pauses no run and leaves
     await expectGreeting(site, "welcome");
     await until(`${site.id} is healthy with the agent ${agent}`, PATIENCE_MS, async () => {
       const seen = siteOf(await look(), site.id);
-      return seen?.agent === agent && seen.condition === "healthy" && (seen.bundles[0]?.healthyFor ?? 0) >= 2;
+      return seen?.agent === agent && seen.state === "healthy" && (seen.bundles[0]?.healthyFor ?? 0) >= 2;
     });
   };
   for (const site of sites) await settle(site, "0.7.0");
@@ -82,7 +82,7 @@ test("the upgrade from the agent 0.7.0 restarts no Pod, pauses no run and leaves
   const template = { metadata: { annotations }, spec: { containers } };
   expect(before).toMatchObject([{ spec: { replicas: 2, template } }, { spec: { replicas: 0, template } }]);
 
-  conditions.clear();
+  states.clear();
   for (const site of sites) {
     await site.kill();
     site.programs = PRESENT;
@@ -96,7 +96,7 @@ test("the upgrade from the agent 0.7.0 restarts no Pod, pauses no run and leaves
   for (const site of sites) await settle(site, VERSION);
 
   expect(await Promise.all(sites.map(workloadAt))).toEqual(before);
-  expect([...conditions]).not.toContain("unhealthy");
+  expect([...states]).not.toContain("unhealthy");
   // The run goes on, but a workload without Pods does not count for its version.
   const run = lastRun(await hub.view());
   expect([run?.phase, run?.waves[0]?.counts]).toEqual(["rolling", { succeeded: 1, deferred: 1 }]);

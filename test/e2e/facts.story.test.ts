@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import type { SiteDetails } from "../../shared/api/site.ts";
+import { detailOf } from "../../shared/findings/causes.ts";
 import { selfSigned } from "../../shared/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { tlsFleet } from "../lab/solo/tls-fleet.ts";
@@ -19,7 +20,7 @@ test("the hub names a node that is not ready, until it is deleted, and a clock t
   });
   const warnings = async () => {
     const site = (await (await fetch(`${hub.url}/api/v1/sites/s-1`)).json()) as SiteDetails;
-    return site.facts?.warnings.map(({ message }) => message);
+    return site.findings.filter(({ cause }) => ["node", "clock"].includes(cause)).map((each) => detailOf(each, null));
   };
   const clock = "its clock is 3 h ahead of the hub's";
   await waitFor(async () => expect(await warnings()).toEqual([clock]));

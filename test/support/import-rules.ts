@@ -66,12 +66,10 @@ const ROLLOUT_LAYERS = "model status facts desired progress requests gates reten
  */
 const CONVERTS_FOR: Readonly<Record<string, string>> = {
   "old-agents.ts": "hub/fleet",
-  "released-fields.ts": "hub/views/findings",
 };
 
-/** Messages of sites and answers of the API enter or leave the hub here. */
-const USES_CONVERTERS =
-  /^hub\/(?:old-releases\/|fleet\/apply-message\.ts|views\/sites\/site-(?:list|view)\.ts|metrics\/finding-metrics\.ts)/;
+/** Messages of sites enter the hub here. */
+const USES_CONVERTERS = /^hub\/(?:old-releases\/|fleet\/apply-message\.ts)/;
 
 /** Adapters of the ports: database, API server, broker, Git. */
 const ADAPTER =
@@ -89,7 +87,7 @@ const PURE =
 
 /** These files convert for old releases, or have a table or a format with their numbers. */
 const NAMES_RELEASES =
-  /^(?:shared\/(?:features|version|messages\/compression-dictionary)\.ts|agent\/hub-link\/for-hub\.ts|hub\/store\/(?:migrations\/|store\.ts)|(?:cli|hub)\/old-releases\/)/;
+  /^(?:shared\/(?:features|version|api\/releases|messages\/compression-dictionary)\.ts|agent\/hub-link\/for-hub\.ts|hub\/store\/(?:migrations\/|store\.ts)|hub\/old-releases\/)/;
 
 const IMPURE: readonly (readonly [RegExp, string])[] = [
   [/\basync\b|\bawait\b/, "async"],

@@ -52,13 +52,12 @@ export function fleetEventsCommand(context: CliContext): Command {
       options.since === undefined ? (until ?? context.now) - DAY_MS : pastTime("--since", options.since, context.now);
     if (until !== undefined && until <= since)
       throw new AppError("usage", "--until must be later than --since", { fix: "swap the two times" });
-    const isWanted = ({ who = null, words, origin, storedAt }: EventView) => {
+    const isWanted = ({ who, origin, storedAt }: EventView) => {
       if (until !== undefined && Date.parse(storedAt) >= until) return false;
       if (options.who === undefined) return true;
       // Without a site, one release would be listed once for each of its sites.
       if (options.site !== undefined && origin?.who !== undefined) return isPerson(origin.who, options.who);
-      // A hub of version 0.1.0 has the person's name only in the message.
-      return who === null ? (words ?? "").includes(` by ${options.who}`) : isPerson(who, options.who);
+      return who !== null && isPerson(who, options.who);
     };
     const site = options.site && (await siteIdToRead(hub, options.site));
     const isNew = ({ storedAt }: EventView) => Date.parse(storedAt) >= since;

@@ -1,7 +1,6 @@
 import { Command, Option } from "commander";
 import type { FleetView } from "../../../shared/api/fleet.ts";
 import type { FleetVerbAnswer, SiteChange } from "../../../shared/api/verb.ts";
-import { AppError } from "../../../shared/errors.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import type { FleetVerb } from "../../../shared/run-verbs.ts";
 import { freezesEndedByResume, freezeText, pauseText, unfinishedTexts } from "../../../shared/texts/freeze-text.ts";
@@ -56,9 +55,9 @@ async function sendVerb(context: CliContext, verb: FleetVerb, options: FleetVerb
     context.printError(`nothing was changed: ${declined}`);
     return context.setExitCode(1);
   }
-  const answer = await hub.runFleetVerb(verb, body).catch(explainOldHub);
+  const answer = await hub.runFleetVerb(verb, body);
   if (answer.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
-  if (isFreeze && answer.now !== undefined && Math.abs(Date.parse(answer.now) - context.now) > MAX_CLOCK_DIFFERENCE_MS)
+  if (isFreeze && Math.abs(Date.parse(answer.now) - context.now) > MAX_CLOCK_DIFFERENCE_MS)
     context.printNotes("warning", [
       `a freeze follows the clock of the hub, which differs from yours: ${formatTime(answer.now, context.now)}`,
     ]);
@@ -99,7 +98,7 @@ async function readPauses(hub: HubClient): Promise<Pauses> {
 /** Lists who catches up after a restore, unless `resume` first ends a pause without dates. */
 function changesAfterRestore({ paused, sites, rollouts }: Pauses): SiteChange[] {
   if (paused?.by.some(({ isFreeze }) => !isFreeze)) return [];
-  return sites.flatMap(({ id, bundles, behind = [] }) =>
+  return sites.flatMap(({ id, bundles, behind }) =>
     behind.flatMap(({ rollout, bundle, reason }) => {
       const from = bundles.find((each) => each.bundle === bundle)?.version ?? null;
       const to = rollouts.find(({ name }) => name === rollout)?.stable?.version;
@@ -109,14 +108,13 @@ function changesAfterRestore({ paused, sites, rollouts }: Pauses): SiteChange[] 
 }
 
 function answerLines(answer: FleetVerbAnswer, isFreeze: boolean, now: number): string[] {
-  const { verb, runs, left, paused, freezes = [], cancelled, allowed = [], waiting = [], isRepeated } = answer;
-  const isStillPaused = verb === "resume" && paused != null;
+  const { verb, runs, left, paused, freezes, cancelled, allowed = [], waiting = [], isRepeated } = answer;
+  const isStillPaused = verb === "resume" && paused !== null;
   const isSilent = runs.length === 0 && (isFreeze || isStillPaused || isRepeated === true || allowed.length > 0);
   return [
     ...(isSilent ? [] : [`${verb}d: ${runs.join(", ") || "no rollout was under way"}`]),
     ...(verb === "pause" && !isFreeze ? ["new rollouts start paused, until `skerry fleet resume`"] : []),
     ...(cancelled?.map((freeze) => `cancelled the freeze ${freezeText(freeze, now)}`) ?? []),
-    ...(verb === "resume" && isFreeze && cancelled === undefined ? ["the freeze is cancelled"] : []),
     ...(isStillPaused ? [`the fleet stays paused ${withLocalTimes(pauseText(paused), now)}`] : []),
     ...freezes
       .filter(({ hasBegun }) => !hasBegun || verb === "pause")
@@ -125,12 +123,4 @@ function answerLines(answer: FleetVerbAnswer, isFreeze: boolean, now: number): s
     ...changeTexts(allowed).map((change) => `allowed the change of ${change}`),
     ...upgradeWaitLines(waiting),
   ];
-}
-
-/** Hubs before 0.4.0 refuse the whole request, so they never pause the fleet without the dates. */
-function explainOldHub(error: unknown): never {
-  if (!(error instanceof AppError) || !/unknown key "(?:from|until|freeze)"/.test(error.message)) throw error;
-  throw new AppError("unsupported", "this hub is too old for a freeze, and has changed nothing", {
-    fix: "upgrade the hub, or pause without dates",
-  });
 }

@@ -36,7 +36,7 @@ export function statusData(fleet: FleetView): object {
     crashes,
     ending: findings.flatMap((finding) => endingOf(finding, now) ?? []),
     ...(images && { images }),
-    ...(dependencies && { dependencies }),
+    dependencies,
     headline: headline(entries, status),
     entries,
   };
@@ -65,8 +65,6 @@ export interface FleetStatus {
   root: number;
   sites: number;
   health: HealthCounts;
-  /** Counts the sites by condition. Conditions without a site are left out. */
-  conditions: Record<string, number>;
   /** Says who paused all rollouts and why, or is null if the fleet is not paused. */
   paused: string | null;
   /** Lists the freezes that are in effect or planned. */
@@ -89,9 +87,8 @@ export interface FleetStatus {
   })[];
 }
 
-export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, freezes = [] }: FleetView): FleetStatus {
-  const byCondition = Map.groupBy(sites, ({ condition }) => condition);
-  const retired = new Set(byCondition.get("retired")?.map(({ id }) => id));
+export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, freezes }: FleetView): FleetStatus {
+  const retired = new Set(sites.filter(({ state }) => state === "retired").map(({ id }) => id));
   const kept = keptGroups(sites);
   const running = sites
     .filter(({ id }) => !retired.has(id))
@@ -102,8 +99,7 @@ export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, f
     root,
     sites: sites.length,
     health: fleetHealth(sites),
-    conditions: Object.fromEntries([...byCondition].map(([condition, group]) => [condition, group.length])),
-    paused: paused == null ? null : pauseText(paused),
+    paused: paused === null ? null : pauseText(paused),
     freezes,
     versions: versionCounts(running),
     behind: behindGroups(sites),

@@ -1,14 +1,12 @@
 import { Command } from "commander";
 import type { FindingView } from "../../../shared/api/finding.ts";
-import type { JoinList } from "../../../shared/api/joins.ts";
-import { AppError } from "../../../shared/errors.ts";
 import { joinFindings } from "../../../shared/findings/fleet-findings.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import { waitingMachines } from "../../../shared/texts/waiting-machines.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { endsSeenByClient } from "../../inspect/ends-soon.ts";
-import { readFleet, readStatus } from "../../inspect/read-status.ts";
+import { readStatus } from "../../inspect/read-status.ts";
 import { withHubOptions } from "../options.ts";
 import { statusData } from "./status-data.ts";
 import { statusLines } from "./status-text.ts";
@@ -21,13 +19,13 @@ export function fleetStatusCommand(context: CliContext): Command {
   return withHubOptions(command).action(async (options: HubOptions & OutputOption) => {
     const hub = new HubClient(context, options);
     if (wantsData(options.output)) {
-      const { findings = [], ...fleet } = await readFleet(hub);
+      const { findings, ...fleet } = await hub.sites();
       return context.printData(
         statusData({ ...fleet, findings: [...findings, ...(await ownFindings(hub, findings, fleet.now))] }),
       );
     }
     const status = await readStatus(hub);
-    const own = await ownFindings(hub, status.findings ?? [], status.now);
+    const own = await ownFindings(hub, status.findings, status.now);
     const incidents = await incidentsIfAny(hub, { until: status.now });
     for (const line of statusLines(status, own, context.terminal, incidents)) context.printAsIs(line);
   });
@@ -35,13 +33,7 @@ export function fleetStatusCommand(context: CliContext): Command {
 
 /** Returns the findings that only a client can make. `findings` are those of the hub. */
 async function ownFindings(hub: HubClient, findings: readonly FindingView[], now: string): Promise<FindingView[]> {
-  const joins = await hub.joins().catch(withoutJoins);
+  const joins = await hub.joins();
   const ends = endsSeenByClient({ findings, batches: joins.batches, shown: hub.certificateEndsAt }, Date.parse(now));
   return [...joinFindings(waitingMachines(joins)), ...ends];
-}
-
-/** A hub of version 0.1.0 has no join files. */
-function withoutJoins(error: unknown): JoinList {
-  if (error instanceof AppError && error.code === "unsupported") return { batches: [], requests: [] };
-  throw error;
 }

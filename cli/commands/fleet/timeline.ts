@@ -19,16 +19,10 @@ export function readTimeline(hub: HubClient, query: Range & { kind?: "incident" 
   return hub.get(timelineView, "/api/v1/timeline", query);
 }
 
-/**
- * Hubs before 0.10.0 have no timeline, and that release cannot send the incidents alone. A hub
- * without its database must still show its status.
- */
+/** A hub without its database has no timeline, but must still show its status. */
 export async function incidentsIfAny(hub: HubClient, range: Range): Promise<TimelineEntry[]> {
   try {
-    const view = await readTimeline(hub, { ...range, kind: "incident" }).catch((error) =>
-      error instanceof AppError && error.code === "usage" ? readTimeline(hub, range) : Promise.reject(error),
-    );
-    return namedEntries(view).filter(({ kind }) => kind === "incident");
+    return namedEntries(await readTimeline(hub, { ...range, kind: "incident" }));
   } catch (error) {
     if (error instanceof AppError) return [];
     throw error;

@@ -120,8 +120,8 @@ function outcomesText({ counts, sites }: Pick<WaveView, "counts" | "sites">): st
   return [...all].flatMap(([word, count]) => (count === 0 ? [] : `${count} ${word}`)).join(", ");
 }
 
-/** Says why sites failed or are not ready. A hub of version 0.1.0 does not send `reasons`. */
-function reasonLines({ reasons = [] }: Partial<Pick<RunView, "reasons">>): string[] {
+/** Says why sites failed or are not ready. */
+function reasonLines({ reasons }: RunView): string[] {
   return reasons.map(({ code, words, sites, first }) => {
     return `${listFirst(first, first.length, sites)}: ${words} (code ${code})`;
   });

@@ -28,10 +28,7 @@ function parseCommit(text: string): string {
  * if no run will start.
  */
 export function findRunOfCommit({ rollouts, runs, commit }: RolloutList, name: string, sha: string): RunView | string {
-  if (commit === undefined) {
-    throw new AppError("unsupported", "this hub does not support --commit", { fix: "upgrade the hub" });
-  }
-  if (!commit.read) return `the hub has not read commit ${sha} yet`;
+  if (commit?.read !== true) return `the hub has not read commit ${sha} yet`;
   if (commit.changedSince.includes(name)) {
     throw new AppError("busy", `a later commit changed rollouts/${name}.yaml`, {
       where: sha,

@@ -1,7 +1,6 @@
 /** `rollout revert` says first what it would do, and can include other rollouts of the version. */
 
 import type { RunView } from "../../../shared/api/fleet.ts";
-import { statusView } from "../../../shared/api/status.ts";
 import { messageOf } from "../../../shared/errors.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import { command } from "../../../shared/texts/behind-reasons.ts";
@@ -28,9 +27,6 @@ export async function planRevert(
 ): Promise<readonly OtherRun[] | null> {
   if (!includesOthers && !run.verbs.includes("revert")) return [];
   const { others = [], ...own } = await client.revertPreview(run);
-  // A hub before 0.9.0 names no other rollouts. It also lacks this route, so the command then
-  // fails.
-  if (includesOthers && others.length === 0) await client.get(statusView, "/api/v1/status");
   const included = includesOthers ? others : [];
   const previews = [own, ...(await Promise.all(included.map((other) => client.revertPreview(other))))];
   context.printNotes("warning", [

@@ -11,7 +11,7 @@ import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { rolloutsNamed } from "./names.ts";
 import { runLine } from "./output.ts";
 import { planRevert, revertOthers } from "./revert.ts";
-import { explainOldHub, mayLiftStop } from "./start.ts";
+import { mayLiftStop } from "./start.ts";
 import { findRun } from "./status.ts";
 
 interface RunVerbOptions extends VerbOptions {
@@ -89,7 +89,7 @@ async function changeRun(
   const body = { reason, recordsOnly, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
   // The first rollout may have been reverted already, before the person learnt of the others.
   const isDone = others.length > 0 && (run.phase === "reverting" || run.phase === "reverted");
-  const changed: VerbAnswer = isDone ? run : await client.runVerb(run, verb, body).catch(explainOldHub);
+  const changed: VerbAnswer = isDone ? run : await client.runVerb(run, verb, body);
   if (changed.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
   if (wantsData(output)) context.printData(changed);
   else context.print(runLine(changed, context.now));

@@ -1,15 +1,9 @@
 import { Command } from "commander";
-import { bundleList } from "../../../shared/api/bundle.ts";
 import { SITE_STATES } from "../../../shared/api/finding.ts";
 import { closestMatch } from "../../../shared/closest-match.ts";
 import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { CAUSE_WORDS, STATE_WORDS } from "../../../shared/findings/site-filter.ts";
-import {
-  MAX_LISTED_BUNDLES,
-  type UsualVersions,
-  usualVersions,
-} from "../../../shared/findings/status/unusual-bundles.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
 import { type OutputOption, outputOption } from "../../../shared/output/option.ts";
 import { parseBundleVersion } from "../../bundle-version.ts";
@@ -49,24 +43,11 @@ export function siteLsCommand(context: CliContext): Command {
       }
       const { bundle, version } = options.version === undefined ? {} : parseBundleVersion(options.version);
       const query = { selector, states, causes, offlineFor, bundle, version, image };
-      const isTable = (options.output ?? "table") === "table";
-      const brief = isTable ? await briefSites(hub, query) : null;
-      if (brief !== null)
-        return printSites(context, brief.sites, options.output, brief.usual && new Map(Object.entries(brief.usual)));
-      const sites = await querySites(hub, query);
-      const isCrowded = isTable && sites.some(({ bundles }) => bundles.length > MAX_LISTED_BUNDLES);
-      printSites(context, sites, options.output, isCrowded ? await usualAtHub(hub) : undefined);
+      if ((options.output ?? "table") !== "table")
+        return printSites(context, await querySites(hub, query), options.output);
+      const { sites, usual } = await briefSites(hub, query);
+      printSites(context, sites, options.output, usual && new Map(Object.entries(usual)));
     });
-}
-
-/** The listed sites may be only a few odd ones. A hub of version 0.1.0 cannot say what is usual. */
-async function usualAtHub(hub: HubClient): Promise<UsualVersions | undefined> {
-  try {
-    return usualVersions(await hub.get(bundleList, "/api/v1/bundles"));
-  } catch (error) {
-    if (error instanceof AppError && error.code === "unsupported") return undefined;
-    throw error;
-  }
 }
 
 function parseImage(text: string): string {

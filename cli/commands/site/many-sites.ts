@@ -7,7 +7,7 @@ import { querySites } from "../../inspect/site-query.ts";
 /** Returns the ids of the matching sites that are not retired. Throws `not-found` without any. */
 export async function selectSites(hub: HubClient, selector: string, bundle: string | undefined): Promise<string[]> {
   const rows = await querySites(hub, { selector, bundle });
-  const sites = rows.filter(({ condition }) => condition !== "retired").map(({ id }) => id);
+  const sites = rows.filter(({ state }) => state !== "retired").map(({ id }) => id);
   if (sites.length > 0) return sites;
   throw new AppError("not-found", `no site matches ${selector}${bundle === undefined ? "" : ` and has ${bundle}`}`);
 }

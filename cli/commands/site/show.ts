@@ -6,7 +6,6 @@ import {
   type SiteChangeView,
   type SiteDetails,
   type SiteObjectList,
-  type SiteRow,
   siteDetails,
   siteObjectList,
 } from "../../../shared/api/site.ts";
@@ -41,7 +40,6 @@ import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { requireSite, siteIdToRead } from "../../inspect/site-names.ts";
 import { querySites } from "../../inspect/site-query.ts";
 import { bundleText, isToldByBundle, labelsOf, stateCell } from "../../inspect/site-table.ts";
-import { withFindings } from "../../old-releases/older-hub.ts";
 import { eventRow } from "../../output/event-row.ts";
 import type { Cell, Tone } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
@@ -55,13 +53,9 @@ const SHOWN_OBJECTS = 10;
 /** This many Pods of each workload are shown. */
 const SHOWN_PODS = 3;
 const OBJECT_TONES = { healthy: "good", progressing: "moving", failed: "bad" } as const;
-/** The details are optional, because a hub of version 0.1.0 does not send them. */
-type Site = Omit<SiteRow, "bundles"> &
-  Partial<Pick<SiteDetails, "record" | "changes" | "completeSince">> & { bundles: Bundle[] };
+type Site = SiteDetails;
 type KubeObject = SiteObjectList["bundles"][number]["objects"][number];
-type Bundle = SiteRow["bundles"][number] &
-  Partial<Pick<BundleDetails, "lastFailure" | "history" | "actions" | "actionsRefused">>;
-type BundleDetails = SiteDetails["bundles"][number];
+type Bundle = SiteDetails["bundles"][number];
 
 type ShowOptions = HubOptions & OutputOption & { at?: string; compare?: string };
 
@@ -88,19 +82,17 @@ export function siteShowCommand(context: CliContext): Command {
       ...machineRows(site, context.now),
       ...site.bundles.flatMap((bundle) => (brief.includes(bundle) ? [] : bundleRows(bundle, context.now))),
     ]);
-    if (objects !== null) {
-      const bundles = objects.bundles.filter((each) => !brief.some(({ bundle }) => bundle === each.bundle));
-      const rows = objectRows({ ...objects, bundles }, site);
-      const missing = objects.missing && withLocalTimes(objects.missing, context.now);
-      if (missing) context.print("", `no list of objects: ${missing}`);
-      else if (rows.length > 0 || brief.length === 0) context.print("", rows.length === 0 ? "no objects" : "objects:");
-      context.printDetails(rows);
-    }
+    const bundles = objects.bundles.filter((each) => !brief.some(({ bundle }) => bundle === each.bundle));
+    const rows = objectRows({ ...objects, bundles }, site);
+    const missing = objects.missing && withLocalTimes(objects.missing, context.now);
+    if (missing) context.print("", `no list of objects: ${missing}`);
+    else if (rows.length > 0 || brief.length === 0) context.print("", rows.length === 0 ? "no objects" : "objects:");
+    context.printDetails(rows);
     if (brief.length > 0) {
       context.print("", "bundles without a problem (-o wide shows their objects and actions):");
       context.printDetails(brief.map((bundle) => briefRow(bundle, context.now)));
     }
-    if (site.changes?.length) {
+    if (site.changes.length > 0) {
       context.print("", "history:");
       context.printDetails(historyRows(site.changes, context.now));
     }
@@ -123,8 +115,8 @@ function printDifferences(context: CliContext, first: Site, second: Site, { outp
   context.print(uncomparedText(first, second));
 }
 
-function isWell({ bundle, state, images }: Bundle, site: Site, objects: SiteObjectList | null): boolean {
-  const live = objects?.bundles.find((each) => each.bundle === bundle);
+function isWell({ bundle, state, images }: Bundle, site: Site, objects: SiteObjectList): boolean {
+  const live = objects.bundles.find((each) => each.bundle === bundle);
   const isIntact = live === undefined || (live.healthy === live.total && live.drifted === 0);
   return (
     state === "committed" &&
@@ -152,24 +144,18 @@ function historyRows(all: readonly SiteChangeView[], now: number): Cell[][] {
 /** Throws `not-found` with a suggestion of the site that was probably meant. */
 export async function findSite(hub: HubClient, idOrName: string): Promise<Site> {
   try {
-    return withFindings(await hub.get(siteDetails, `/api/v1/sites/${encodeURIComponent(idOrName)}`));
+    return await hub.get(siteDetails, `/api/v1/sites/${encodeURIComponent(idOrName)}`);
   } catch (error) {
-    if (!(error instanceof AppError) || (error.code !== "not-found" && error.code !== "unsupported")) throw error;
+    if (!(error instanceof AppError) || error.code !== "not-found") throw error;
     const id = await siteIdToRead(hub, idOrName);
     if (id !== idOrName) return await findSite(hub, id);
-    const sites = await querySites(hub, {});
-    return sites.find((each) => each.id === id) ?? (await findSite(hub, requireSite(sites, id)));
+    return await findSite(hub, requireSite(await querySites(hub, {}), id));
   }
 }
 
-/** The hub has to ask the site. Returns null for a hub of version 0.1.0, which cannot do that. */
-async function askForObjects(hub: HubClient, id: string): Promise<SiteObjectList | null> {
-  try {
-    return await hub.get(siteObjectList, `/api/v1/sites/${encodeURIComponent(id)}/objects`);
-  } catch (error) {
-    if (error instanceof AppError && error.code === "unsupported") return null;
-    throw error;
-  }
+/** The hub has to ask the site, so this can take a while. */
+function askForObjects(hub: HubClient, id: string): Promise<SiteObjectList> {
+  return hub.get(siteObjectList, `/api/v1/sites/${encodeURIComponent(id)}/objects`);
 }
 
 /** The hub lists the objects with a problem first. */
@@ -238,8 +224,8 @@ function siteRows(site: Site, now: number): Cell[][] {
     ...findingRows(site, now),
     ...Object.entries({
       address: site.address,
-      hostname: record?.hostname,
-      "serial number": record?.serial,
+      hostname: record.hostname,
+      "serial number": record.serial,
     }).flatMap(([title, text]) => (text === undefined ? [] : [[title, text]])),
     ["labels", labelsOf(site) || "none"],
     [
@@ -249,9 +235,7 @@ function siteRows(site: Site, now: number): Cell[][] {
     ...networkRows(site),
     ...ownerRows(site, now),
     ["agent", agent ?? "unknown"],
-    ...(record === undefined
-      ? []
-      : [["site record", `${record.number}, for the bundles ${record.bundles.join(", ")}`]]),
+    ["site record", `${record.number}, for the bundles ${record.bundles.join(", ")}`],
     ...(head === null ? [] : [["versions", head]]),
   ];
 }
@@ -278,7 +262,7 @@ function machineRows({ facts }: Site, now: number): Cell[][] {
 }
 
 function bundleRows(bundle: Bundle, now: number): Cell[][] {
-  const { objects, images, why, flags, epoch, lastFailure, history = [], actions = [] } = bundle;
+  const { objects, images, why, flags, epoch, lastFailure, history, actions = [] } = bundle;
   const before = history.find(({ until }) => until !== null);
   return [
     ["", ""],
@@ -290,7 +274,7 @@ function bundleRows(bundle: Bundle, now: number): Cell[][] {
     ...crashRows(bundle, now),
     ...(images === undefined ? [] : [["  images", describeImages(images)]]),
     ...flags.filter((flag) => flag === "no-return").map((flag) => ["  note", flagText(flag, epoch)]),
-    ...(lastFailure == null ? [] : [["  last failure", failureText(lastFailure, now)]]),
+    ...(lastFailure === null ? [] : [["  last failure", failureText(lastFailure, now)]]),
     ...(before === undefined
       ? []
       : [["  ran before", `${versionName(before)} until ${formatTime(before.until ?? "", now)}`]]),
@@ -335,7 +319,7 @@ function actionText({ name, description, parameters }: ActionView): string {
 }
 
 function failureText(
-  { at, version, removes, code, object, message }: NonNullable<BundleDetails["lastFailure"]>,
+  { at, version, removes, code, object, message }: NonNullable<Bundle["lastFailure"]>,
   now: number,
 ): string {
   const name = targetName({ version: version ?? "an unknown version", removes });

@@ -3,6 +3,7 @@ import type { BundleManifest } from "../../../shared/documents/bundle-manifest.t
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
+import { OLDEST_AGENT } from "../../../shared/features.ts";
 import { agentVersionOf, isAgentDeployment } from "../../../shared/kubernetes/agent-deployment.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { isAtLeast } from "../../../shared/semver.ts";
@@ -23,8 +24,6 @@ import { lossWarnings } from "./loss-warnings.ts";
 import { roomWarnings } from "./room-warnings.ts";
 import { stepWarnings } from "./step-warnings.ts";
 import { unseenChanges } from "./unseen-changes.ts";
-
-const OLDEST_AGENT = "0.12.0";
 
 /** Names the workloads and the sites at which a version will not have its whole effect. */
 export async function warnOfLostEffects({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<void> {

@@ -2,7 +2,6 @@ import type { Context } from "hono";
 import type { MeView } from "../../../shared/api/verb.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import { supports } from "../../../shared/features.ts";
 import { type Credential, currentValue } from "../../../shared/files/follow-files.ts";
 import type { Grant } from "../../../shared/grants/grant.ts";
 import { isPermitted, type Permission, type UserRole } from "../../../shared/user-roles.ts";
@@ -70,19 +69,12 @@ export function unauthorized(): Response {
   });
 }
 
-export function meView(context: Context, caller: SignedInCaller): MeView {
-  const { roles } = withKnownRoles(context, { roles: [...rolesOf(caller)] });
+export function meView(caller: SignedInCaller): MeView {
+  const roles = [...rolesOf(caller)];
   if (caller.kind === "shared") return { name: null, roles, grants: [{ roles }], session: null };
   const { name, session } = caller;
-  const grants = caller.grants.map((grant) => withKnownRoles(context, grant));
+  const grants = [...caller.grants];
   return { name, roles, grants, session: session ? { until: formatTimestamp(session.until) } : null };
-}
-
-/** An older `skerry` refuses a role that it does not know. For it, an auditor is a viewer. */
-export function withKnownRoles<T extends Pick<Grant, "roles">>({ req }: Context, holder: T): T {
-  const [, version] = /^skerry\/(\S+)/.exec(req.header("user-agent") ?? "") ?? [];
-  if (version === undefined || supports(version, "auditorRole")) return holder;
-  return { ...holder, roles: holder.roles.map((role) => (role === "auditor" ? "viewer" : role)) };
 }
 
 /** Returns the caller's roles, ignoring what they are limited to. */

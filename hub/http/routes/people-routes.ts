@@ -3,7 +3,7 @@ import type { PeopleList } from "../../../shared/api/people.ts";
 import { isLimited } from "../../../shared/grants/grant.ts";
 import { grantsOf } from "../../people/token-owner.ts";
 import { json } from "../api-route.ts";
-import { signedInCaller, withKnownRoles } from "../auth/auth.ts";
+import { signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
 import { problemResponse } from "../problem-response.ts";
 import { addAuditRoutes } from "./audit-routes.ts";
@@ -18,9 +18,9 @@ export function addPeopleRoutes(app: Hono, { people }: Pick<ApiOptions, "people"
       return problemResponse("forbidden", "this is about the whole fleet, and your role is limited to a part of it");
     const owners = (await people.store.listPeople()).map((owner) => ({
       name: owner.name,
-      grants: grantsOf(owner).map((grant) => withKnownRoles(context, grant)),
+      grants: [...grantsOf(owner)],
     }));
-    const groups = people.groups.map((group) => withKnownRoles(context, group));
+    const groups = [...people.groups];
     return json(context, { people: owners, groups } satisfies PeopleList);
   });
   addAuditRoutes(app, people);

@@ -24,7 +24,7 @@ const LIST = {
   name: "listRollouts",
   path: "/api/v1/rollouts",
   summary: "All rollouts and runs. Old runs have counts, and list their sites only if `run` names them",
-  // The schema is not strict, because released versions ignore unknown parameters here.
+  // The schema is not strict, because scripts may rely on unknown parameters being ignored here.
   query: z.object({
     commit: z.optional(textPattern("must be the id of a commit, at least its first 7 digits", /^[0-9a-f]{7,64}$/)),
     /** Selects only the runs of this rollout. */

@@ -2,7 +2,6 @@ import { useMemo } from "preact/hooks";
 import type { EventList as Events, EventView } from "../../../shared/api/fleet.ts";
 import { siteId } from "../../../shared/documents/schema-types.ts";
 import type { EventKind } from "../../../shared/messages/event.ts";
-import { eventKindOf } from "../../../shared/texts/labels.ts";
 import { dayParameters } from "../parts/clock.tsx";
 import { EVENT_STYLE, EventList, kindText } from "../parts/event-list.tsx";
 import { FilterField, SiteChoices, useFoundSites } from "../parts/filters.tsx";
@@ -41,7 +40,7 @@ export function EventsPage() {
   const { data, refusal: ofEvents } = useHub<Events>(isAmbiguous ? null : path, hubMessages.value);
   const refusal = ofSearch ?? ofEvents;
   const found = (data?.events ?? []).filter((event) => matches(event, text));
-  const matching = found.filter((event) => kind === null || eventKindOf(event) === kind);
+  const matching = found.filter((event) => kind === null || event.kind === kind);
   const [shown, update] = useStillRows(
     data === null ? "" : `${path} ${text} ${kind}`,
     matching.slice(0, MAX_ROWS),
@@ -54,7 +53,7 @@ export function EventsPage() {
       <div class="tools">
         <div class="conditions" role="group" aria-label="Filter by kind">
           {KINDS.map((name) => {
-            const count = found.filter((event) => eventKindOf(event) === name).length;
+            const count = found.filter((event) => event.kind === name).length;
             return count === 0 && kind !== name ? null : <KindChip key={name} name={name} count={count} kind={kind} />;
           })}
         </div>

@@ -2,7 +2,7 @@ import type { EventView } from "../../../shared/api/fleet.ts";
 import { bundleHref } from "../../../shared/findings/status/links.ts";
 import type { EventKind } from "../../../shared/messages/event.ts";
 import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
-import { eventKindOf, eventText, type IconName, STATE, type Tone } from "../../../shared/texts/labels.ts";
+import { eventText, type IconName, STATE, type Tone } from "../../../shared/texts/labels.ts";
 import { TimeAgo } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
 import { SiteLink } from "./site-link.tsx";
@@ -54,7 +54,7 @@ export function EventList({ events, ofSite = false }: { events: readonly EventVi
 }
 
 function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
-  const kind = eventKindOf(event);
+  const kind = event.kind;
   const [tone, icon] = EVENT_STYLE[kind];
   const version = event.removes ? "" : (event.version ?? event.digest?.slice(0, 8) ?? "");
   const text = eventText(event) ?? (event.code && CODE_TEXT[event.code]);

@@ -38,7 +38,7 @@ export function VersionHistory({ history, now }: { history: Bundle["history"]; n
 /** Shows who changed which bundle, newest first. The events of each change are behind a fold. */
 export function SiteChanges({
   title,
-  changes = [],
+  changes,
   completeSince,
 }: Pick<SiteDetails, "changes" | "completeSince"> & { title: string }) {
   if (changes.length === 0 && completeSince === undefined) return null;
@@ -51,7 +51,7 @@ export function SiteChanges({
   );
 }
 
-function ChangeList({ changes = [] }: Pick<SiteDetails, "changes">) {
+function ChangeList({ changes }: Pick<SiteDetails, "changes">) {
   return (
     <ol class="site-changes panel rows">
       {changes.map((change) => {

@@ -91,7 +91,7 @@ function Overview({ site, details }: Props) {
       <div>
         <Findings site={site} />
         <OfflineAdvice site={site} />
-        <SiteChanges title="Last changes" changes={details?.changes?.slice(0, LAST_CHANGES)} />
+        <SiteChanges title="Last changes" changes={details?.changes.slice(0, LAST_CHANGES) ?? []} />
         <Section id="bundles" title={site.state === "offline" ? "Bundles, as last reported" : "Bundles"}>
           {site.bundles.length === 0 && <p class="empty-state">This site runs no bundle, and should run none.</p>}
           <div class="panel rows">
@@ -123,7 +123,7 @@ function History({ site: { id, event }, details }: Props) {
   return (
     <>
       <SiteDay id={id} />
-      <SiteChanges title="Changes" changes={details?.changes} completeSince={details?.completeSince} />
+      <SiteChanges title="Changes" changes={details?.changes ?? []} completeSince={details?.completeSince} />
       <Section id="events" title="Events" tools={<a href={`/events?site=${id}`}>All events</a>}>
         {data?.events.length === 0 && <p class="empty-state">None yet.</p>}
         <EventList events={data?.events ?? []} ofSite />

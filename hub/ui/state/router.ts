@@ -87,10 +87,10 @@ export function arrive(): void {
 }
 
 function readLocation(): { pathname: string; search: string } {
-  // Before 0.8.0 the start page had the list of sites, and people have saved links to its filters.
+  // People have saved links from the time when the start page had the list of sites.
   if (location.pathname === "/" && /[?&](find|is|area)=/.test(location.search))
     history.replaceState(null, "", `/sites${location.search}`);
-  // Before 0.10.0 rollouts and bundles had lists of their own.
+  // Saved links may also name the lists of rollouts and of bundles.
   if (/^\/(?:rollouts|bundles)\/?$/.test(location.pathname)) history.replaceState(null, "", "/applications");
   return { pathname: location.pathname, search: location.search };
 }

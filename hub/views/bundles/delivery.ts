@@ -52,10 +52,7 @@ export function deliveryOf(runs: readonly FinishedRun[], since: number): Deliver
   };
 }
 
-/**
- * Runs stored by 0.1.0 have no milestones, but the phase of a rollout's last run still shows how it
- * ended.
- */
+/** If a stored run has no milestones, its phase still shows how it has ended. */
 function milestonesOf({ milestones, phase }: FinishedRun): NonNullable<Run["milestones"]> {
   if (milestones !== undefined) return milestones;
   if (phase.kind === "completed") return { completed: phase.at };

@@ -47,7 +47,7 @@ function judgeStandby(standby: StandbyFacts, { root, pins, hasBroker }: Leader, 
     return { state: "failed", message: `${name} cannot take over, because ${faults.join(", and ")}` };
   if (state === "lacking") return { state: "warning", message: describeMirror(standby) };
   if (!isKnown) {
-    const reason = root === null ? "the hub has not read a root yet" : "it is older than 0.7.0";
+    const reason = root === null ? "the hub has not read a root yet" : "it has not named them";
     return { state: "untried", message: `${name} runs, but its keys are not checked, because ${reason}` };
   }
   const seen = `root ${root.document.number} accepts its assign key${needsCertificate ? " and its certificate" : ""}`;

@@ -3,7 +3,7 @@
  * list. A site takes a few microseconds, so a whole fleet can be evaluated at any time.
  */
 import type { SiteState } from "../../../shared/api/finding.ts";
-import type { Condition, Connection } from "../../../shared/api/fleet.ts";
+import type { Connection } from "../../../shared/api/fleet.ts";
 import { type Finding, siteRowOf } from "../../../shared/findings/causes.ts";
 import { stateOf } from "../../../shared/findings/site-state.ts";
 import type { FleetMember } from "../../fleet/site.ts";
@@ -19,8 +19,6 @@ import { withAge, withUpdateLimit } from "./trouble-ages.ts";
 export interface SiteFindings {
   findings: Finding[];
   state: SiteState;
-  /** This is the released form of the state. */
-  condition: Condition;
   connection: Connection;
   /** Is true if the last report is too old to be relied on. */
   isStale: boolean;
@@ -49,7 +47,7 @@ export function siteFindings(member: FleetMember, context: FleetContext): SiteFi
   const marks = activeMarks(member.site, now);
   for (const [index, finding] of findings.entries()) findings[index] = withMark(withUpdateLimit(finding, site), marks);
   const state = stateOf(findings, (report?.body.items.length ?? 0) > 0);
-  return { findings, state, condition: conditionOf(findings, state), connection, isStale };
+  return { findings, state, connection, isStale };
 }
 
 /** The trouble of a bundle is listed under the run that the site's failure or loss has stopped. */
@@ -61,12 +59,4 @@ function stoppedRun(finding: Finding, { member, context: { runs, explanations } 
     return progress && (isLoss ? progress.hasLosses : FAILURES.has(progress.outcome) || progress.code === "claimed");
   });
   return explanations.get(stopped?.run.id ?? `${finding.bundle} at ${member.id}`);
-}
-
-function conditionOf(findings: readonly Finding[], state: SiteState): Condition {
-  for (const finding of findings) {
-    const { released } = siteRowOf(finding);
-    if (released !== undefined) return released[0];
-  }
-  return state === "retired" || state === "empty" ? state : "healthy";
 }

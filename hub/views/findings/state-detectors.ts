@@ -1,6 +1,7 @@
 /** These detectors find what keeps a site from being healthy. */
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { type Finding, siteRowOf } from "../../../shared/findings/causes.ts";
+import { type Finding } from "../../../shared/findings/causes.ts";
+import { groupOf } from "../../../shared/findings/state-groups.ts";
 import { describeBlocked, runningProblem } from "../../../shared/messages/blocked.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
@@ -20,7 +21,7 @@ import { isForOtherSites, wantedRefusals } from "../sites/wanted-refusals.ts";
 import { type Detector, NOTHING, releaseOf, type SiteFacts } from "./detector.ts";
 import { hasCrashedToday } from "./notable-bundles.ts";
 
-/** The order is that of the field `causes` in the API. */
+/** The order is that of a site's findings, and the first finding decides in the metrics. */
 export const STATE_DETECTORS: readonly Detector[] = [
   twoMachines,
   agentProblem,
@@ -38,6 +39,12 @@ export const STATE_DETECTORS: readonly Detector[] = [
 ];
 
 const SILENCES: ReadonlySet<string> = new Set(["offline", "visited", "never-connected", "no-report", "starting"]);
+
+/** The list ends with the site's silence, because an old report says nothing about the present. */
+export function untilSilence(findings: readonly Finding[]): readonly Finding[] {
+  const index = findings.findIndex(isSilence);
+  return index === -1 ? findings : findings.slice(0, index + 1);
+}
 
 export function isSilence({ cause }: { cause: string }): boolean {
   return SILENCES.has(cause);
@@ -201,7 +208,9 @@ function unfinishedUpdates({ member, notable, differing, found }: SiteFacts): re
     if (!hasBegun && !isDelayed(site, bundle, wanted)) bundles.push(bundle);
   }
   const hasFailed = (bundle: string): boolean =>
-    found.some((finding) => finding.bundle === bundle && siteRowOf(finding).released?.[1] === "failed");
+    found.some(
+      (finding) => finding.bundle === bundle && groupOf(finding) === "failed" && finding.cause !== "no-rollback",
+    );
   return bundles.filter((bundle) => !hasFailed(bundle)).map((bundle) => unfinishedUpdate(member, bundle));
 }
 

@@ -112,7 +112,7 @@ function silentFrom(site: Site, times: TroubleTimes, now: number): number {
   return Math.min(now, noted ?? Math.max(times.at, offlineSince(site)));
 }
 
-/** Returns the times with which a hub starts. Hubs before 0.9.0 have stored none. */
+/** Returns the times with which a hub starts. A new database has none. */
 export function timesAtStart(
   stored: TroubleTimes | undefined,
   members: readonly FleetMember[],

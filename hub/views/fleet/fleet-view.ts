@@ -125,7 +125,7 @@ export function rolloutList(snapshot: Snapshot, { commit, isWanted = () => true,
   const newest = new Set(last === undefined ? wanted : byRollout.flatMap((runs) => runs.slice(-last)));
   const unread = whyPushIsUnread(snapshot);
   return {
-    // Every release of `rollout watch --version` and `--commit` fails if `refused` is set.
+    // `rollout watch --version` and `--commit` fail if `refused` is set.
     rollouts: rolloutViews(snapshot).map((view) => ({
       ...view,
       refused: view.refused ?? whyNoRunOfFile(view, snapshot),
@@ -174,7 +174,7 @@ export function eventView({ row, site, at, event }: StoredEvent, { versions, rem
     number,
     at: event.at,
     storedAt: formatTimestamp(at),
-    ...(kind === "crashed" || kind === "disk" ? { kind: "source", exactKind: kind } : { kind }),
+    kind,
     bundle,
     digest,
     version,

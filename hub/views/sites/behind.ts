@@ -42,7 +42,7 @@ export function laggingRollouts(
 
 type LagFinding = Extract<Finding, { cause: `behind-${string}` }>;
 
-/** This released field of the API has an entry for each bundle in which the site is behind. */
+/** This field of the API has an entry for each bundle in which the site is behind. */
 export function behindViews(member: FleetMember, rollouts: readonly LaggingRollout[]): BehindView[] {
   return rollouts.flatMap((lagging) => {
     const [behind, lag] = [lagging.behind.get(member.id), lagOf(member, lagging)];

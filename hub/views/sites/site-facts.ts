@@ -3,10 +3,10 @@ import { LOW_DISK, type NodeFacts, type SiteFacts } from "../../../shared/messag
 import type { Site } from "../../fleet/site.ts";
 
 /** Returns undefined if the site has reported no facts. */
-export function factsView({ report }: Site, warnings: FactsView["warnings"]): FactsView | undefined {
+export function factsView({ report }: Site): FactsView | undefined {
   if (report?.body.facts === undefined) return undefined;
   const { facts, root } = report.body;
-  return { ...facts, clockErrorSeconds: clockError(report), root, warnings };
+  return { ...facts, clockErrorSeconds: clockError(report), root };
 }
 
 export function troubledNodes(facts: SiteFacts | undefined): NodeFacts[] {

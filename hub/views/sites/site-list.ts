@@ -1,9 +1,11 @@
-import type { BundleView, SiteCause, SiteView } from "../../../shared/api/fleet.ts";
+import type { BundleView, SiteView } from "../../../shared/api/fleet.ts";
 import type { SiteList, SiteRow } from "../../../shared/api/site.ts";
 import type { BehindView } from "../../../shared/api/standing.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
+import type { Finding } from "../../../shared/findings/causes.ts";
 import { hasName, matchesFilter, type SiteFilter } from "../../../shared/findings/site-filter.ts";
+import { groupOf } from "../../../shared/findings/state-groups.ts";
 import {
   MAX_LISTED_BUNDLES,
   type UsualVersions,
@@ -13,13 +15,13 @@ import { versionsWithImage } from "../../../shared/image-search.ts";
 import { reasonByAssignment } from "../../../shared/texts/site-reason.ts";
 import type { SiteConnection } from "../../broker/bus.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import { releasedCauses } from "../../old-releases/released-fields.ts";
 import type { BehindReason } from "../../rollout/status/standing.ts";
 import { bundleList } from "../bundles/bundle-details.ts";
 import type { KnownVersions } from "../bundles/known-versions.ts";
 import { digestsWith, getsOtherValuesOnResume, outdatedReason } from "../bundles/version-traits.ts";
 import { fleetContext } from "../findings/detector.ts";
 import { type SiteFindings, siteFindings } from "../findings/site-findings.ts";
+import { untilSilence } from "../findings/state-detectors.ts";
 import type { Snapshot } from "../snapshot.ts";
 import { leftBehindReasons } from "./left-behind.ts";
 import { runningImages } from "./running-images.ts";
@@ -66,7 +68,7 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
     .filter((site) => matchesFilter(site, query, snapshot.now))
     .filter(
       ({ member, findings }) =>
-        !waiting || releasedCauses(findings).some(isBehind) || rowOf(member).bundles.some(({ why }) => why !== null),
+        !waiting || untilSilence(findings).some(isBehind) || rowOf(member).bundles.some(({ why }) => why !== null),
     );
   const following = found.filter(({ member }) => member.id > cursor);
   const page = following.toSorted((a, b) => (a.member.id < b.member.id ? -1 : 1)).slice(0, limit);
@@ -79,15 +81,15 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
       findings.some(({ cause }) => cause === "unhealthy") ? rowOf(member) : briefRowOf(member),
     ),
     next: following.length > limit ? (page.at(-1)?.member.id ?? null) : null,
-    ...countConditions(found),
+    ...countByState(found),
     ...(by !== undefined && { groups: groupByLabel(found, by) }),
     ...(usual && { usual: Object.fromEntries(usual) }),
   };
 }
 
 /** The cause is checked too, because a missing bundle has no row that could have a `why`. */
-function isBehind({ code }: { code: SiteCause }): boolean {
-  return code === "missing" || code === "updating" || code === "delayed";
+function isBehind(finding: Finding): boolean {
+  return groupOf(finding) === "moving" || finding.cause === "missing" || finding.cause === "held-empty";
 }
 
 /** Returns a function that builds the row of a site. */
@@ -110,10 +112,10 @@ export function siteRows(
           ({ run }) => run.target.bundle === bundle.bundle && getsOtherValuesOnResume(run, member),
         );
         const warning = getsOtherValues ? `then gets site record ${member.record}, which may have other values` : null;
-        const behind = view.behind?.find((each) => each.bundle === bundle.bundle);
+        const behind = view.behind.find((each) => each.bundle === bundle.bundle);
         const inRun = reasonOf(bundle, view, member);
         const reason =
-          view.cause?.code === "not-reverted"
+          view.findings[0]?.cause === "no-rollback"
             ? inRun
             : withBehind(inRun ?? reverted(member, bundle), behind, bundle, view);
         const reasons = [reason, warning, leftBehind(member, bundle)].filter((each) => each !== null);
@@ -161,10 +163,10 @@ function imageFilter(snapshot: Snapshot, { image }: SiteQuery): (member: FleetMe
   return ({ site }) => site.report?.body.items.some(({ digest }) => digests.has(digest)) === true;
 }
 
-function countConditions(sites: readonly Found[]): Pick<SiteList, "total" | "conditions"> {
-  const conditions: SiteList["conditions"] = {};
-  for (const { condition } of sites) conditions[condition] = (conditions[condition] ?? 0) + 1;
-  return { total: sites.length, conditions };
+function countByState(sites: readonly Found[]): Pick<SiteList, "total" | "states"> {
+  const states: SiteList["states"] = {};
+  for (const { state } of sites) states[state] = (states[state] ?? 0) + 1;
+  return { total: sites.length, states };
 }
 
 /** The groups are sorted by value, and sites without the label come last. */
@@ -173,6 +175,6 @@ function groupByLabel(sites: readonly Found[], label: string): NonNullable<SiteL
     Object.hasOwn(labels, label) ? (labels[label] ?? null) : null,
   );
   return [...groups]
-    .map(([value, members]) => ({ value, ...countConditions(members) }))
+    .map(([value, members]) => ({ value, ...countByState(members) }))
     .toSorted((a, b) => (a.value === null ? 1 : b.value === null || a.value < b.value ? -1 : 1));
 }

@@ -50,7 +50,7 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
     isRollback: run.phase.kind === "reverting" || run.phase.kind === "reverted",
   }));
   return (reported, site, member) => {
-    if (site.condition === "retired") return null;
+    if (site.state === "retired") return null;
     const { blocked } = reported;
     const bundle = { ...reported, waitingOn: blocked === undefined ? reported.waitingOn : describeBlocked(blocked) };
     const ofRollback = rollbacks

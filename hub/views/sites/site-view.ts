@@ -2,12 +2,12 @@ import type { BundleView, SiteView } from "../../../shared/api/fleet.ts";
 import { delegationFor } from "../../../shared/documents/root.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Finding } from "../../../shared/findings/causes.ts";
+import { groupOfSite } from "../../../shared/findings/state-groups.ts";
 import type { UsualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { SiteConnection } from "../../broker/bus.ts";
 import { reconnectSeconds } from "../../fleet/reconnects.ts";
 import type { Assigned, FleetMember } from "../../fleet/site.ts";
-import { causeViews, machineWarnings } from "../../old-releases/released-fields.ts";
 import { holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { versionOf } from "../bundles/known-versions.ts";
 import { hasRemoved } from "../bundles/version-traits.ts";
@@ -39,14 +39,13 @@ export function siteContext(snapshot: Snapshot, connections: SiteContext["connec
 /** With `usual`, the view leaves out the bundles that run this version, and should run no other. */
 export function siteView(member: FleetMember, context: SiteContext, usual?: UsualVersions): SiteView {
   const { site } = member;
-  const { findings, state, condition, connection, isStale } = siteFindings(member, context);
-  const causes = causeViews(findings);
+  const { findings, state, connection, isStale } = siteFindings(member, context);
   const body = site.report?.body;
   const visited = visitedAt(site);
   const heldAt = site.cloned?.since ?? site.hold?.at;
   const { displayName, address } = member.description ?? {};
   const networkSettings = settingsView(member);
-  const facts = factsView(site, machineWarnings(findings));
+  const facts = factsView(site);
   const reconnects = reconnectSeconds(site, context.now);
   return {
     id: member.id,
@@ -55,9 +54,7 @@ export function siteView(member: FleetMember, context: SiteContext, usual?: Usua
     labels: member.labels,
     state,
     findings,
-    condition,
-    cause: causes[0] ?? null,
-    causes,
+    condition: groupOfSite({ state, findings }),
     connection,
     offlineSince: connection === "offline" ? formatTimestamp(offlineSince(site, context.trouble)) : null,
     lastHeard: site.heardAt === 0 ? null : formatTimestamp(site.heardAt),

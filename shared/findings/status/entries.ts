@@ -19,8 +19,8 @@ const MIN_BUNDLES = 3;
 const MIN_ROLLOUTS = 3;
 const MAX_NAMES = 3;
 
-export interface StatusSite
-  extends Pick<SiteView, "id" | "displayName" | "labels" | "state" | "findings" | "unproven"> {
+export interface StatusSite extends Pick<SiteView, "id" | "displayName" | "labels" | "state" | "findings"> {
+  unproven?: boolean;
   bundles: readonly { digest: string | null }[];
 }
 

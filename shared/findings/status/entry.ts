@@ -1,11 +1,11 @@
 /** This file turns cards into the entries of the status, and says how old an entry is. */
 
+import type { FindingView } from "../../api/finding.ts";
 import type { FleetView } from "../../api/fleet.ts";
 import type { Period, Statement, StatusEntry } from "../../api/status.ts";
 import { formatDuration } from "../../texts/labels.ts";
 import { type Card, cardOf } from "../cards.ts";
 import type { Overview, Step } from "../cause.ts";
-import type { AnyFinding } from "../causes.ts";
 import { staysText } from "../site-causes.ts";
 
 const NEW_MS = 86_400_000;
@@ -20,9 +20,9 @@ export interface EntryContext {
 /** Alerts follow the entries, and need more of them than the API sends. */
 export interface Entry extends StatusEntry {
   /** Has all findings of the entry, including the older ones and those that it explains. */
-  findings: readonly AnyFinding[];
+  findings: readonly FindingView[];
   /** Returns the entry that some of these findings would have alone. */
-  about?(findings: readonly AnyFinding[]): StatusEntry;
+  about?(findings: readonly FindingView[]): StatusEntry;
 }
 
 export function withoutFindings(whole: Entry): StatusEntry {
@@ -48,11 +48,11 @@ export function entryOf(card: Card, { fleet }: Pick<EntryContext, "fleet">): Ent
  * `rewrite` replaces what the table of causes says about the sites.
  */
 export function siteEntry(
-  findings: readonly AnyFinding[],
+  findings: readonly FindingView[],
   context: EntryContext,
   rewrite: (card: Card) => Partial<StatusEntry> = () => ({}),
 ): Entry {
-  const about = (some: readonly AnyFinding[]): Entry => {
+  const about = (some: readonly FindingView[]): Entry => {
     const card = cardOf(some, { explains: [], fleet: context.fleet, now: null });
     return { ...entryOf(card, context), ...rewrite(card) };
   };
@@ -84,7 +84,7 @@ function stepOf(step: Step, { runs }: Overview): StatusEntry["steps"] {
     }));
 }
 
-function periodOf(findings: readonly AnyFinding[]): Period | undefined {
+function periodOf(findings: readonly FindingView[]): Period | undefined {
   const times = findings.flatMap(({ since }) => since ?? []).toSorted();
   const [first, last] = [times[0], times.at(-1)];
   return first === undefined || last === undefined ? undefined : { first, last };

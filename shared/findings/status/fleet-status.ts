@@ -9,11 +9,11 @@ import { isExpected, isUsuallySilent } from "./silence.ts";
 import { bundleStages } from "./stages.ts";
 
 /**
- * The hub computes the status from the few facts that it needs. A client that has the whole fleet,
- * for example from a hub before 0.9.0, gets the same status from this function.
+ * The hub computes the status from the few facts that it needs. A client that has the whole fleet
+ * gets the same status from this function.
  */
 export function statusOf(view: Omit<FleetView, "sites"> & { sites: readonly StatusSite[] }): StatusView {
-  const { fleet, now, dependencies, problems, paused, freezes, joining, sites, findings = [] } = view;
+  const { fleet, now, dependencies, problems, paused, freezes, joining, sites, findings } = view;
   const context = { fleet: view, now: Date.parse(now) };
   const waitsAfterRestore = (site: StatusSite): boolean =>
     site.findings?.some(({ facts }) => facts?.["reason"] === "restore") === true;

@@ -322,13 +322,8 @@ it("an auditor gets what a viewer gets, and the audit log", async () => {
       const ofViewer = typeof answers === "number" ? answers : answers[CALLERS.indexOf("viewer")];
       expect(response.status, route).toBe(/\/api\/.*\/audit/.test(route) ? 200 : ofViewer);
     }
-    // A released `skerry` would refuse the whole answer for a role that it does not know.
-    for (const path of ["me", "people"]) {
-      const rolesFor = async (agent: string) =>
-        (await fetch(`${api.url}/api/v1/${path}`, { headers: { ...headers, "user-agent": agent } })).text();
-      expect(await rolesFor("skerry/0.10.0")).not.toMatch(/"roles":\["auditor"/);
-      expect(await rolesFor("skerry/0.11.0")).toMatch(/"roles":\["auditor"/);
-    }
+    for (const path of ["me", "people"])
+      expect(await (await fetch(`${api.url}/api/v1/${path}`, { headers })).text()).toMatch(/"roles":\["auditor"/);
   } finally {
     await api.stop();
   }

@@ -29,11 +29,11 @@ it("pages through sites by id, and counts all of them", async () => {
   const { read } = await serveApi(hubWith(MEMBERS));
   const first = await read(siteList, "/api/v1/sites?limit=2&by=region");
   expect(first.sites.map(({ id }) => id)).toEqual(["s-1", "s-2"]);
-  expect(first).toMatchObject({ next: "s-2", total: 5, conditions: { healthy: 4, offline: 1 } });
+  expect(first).toMatchObject({ next: "s-2", total: 5, states: { healthy: 4, offline: 1 } });
   expect(first.groups).toEqual([
-    { value: "north", total: 2, conditions: { healthy: 2 } },
-    { value: "south", total: 2, conditions: { healthy: 1, offline: 1 } },
-    { value: null, total: 1, conditions: { healthy: 1 } },
+    { value: "north", total: 2, states: { healthy: 2 } },
+    { value: "south", total: 2, states: { healthy: 1, offline: 1 } },
+    { value: null, total: 1, states: { healthy: 1 } },
   ]);
   const second = await read(siteList, `/api/v1/sites?limit=2&cursor=${first.next}`);
   const last = await read(siteList, `/api/v1/sites?limit=2&cursor=${second.next}`);

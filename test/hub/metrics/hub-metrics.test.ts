@@ -7,6 +7,7 @@ import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import type { PauseReason } from "../../../shared/api/run-status.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { groupOfSite } from "../../../shared/findings/state-groups.ts";
 import { event, notice } from "../../contract/store/samples.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { ALL_COUNTED, sampleOf } from "../rollout/samples.ts";
@@ -23,7 +24,7 @@ const MOVING = {
   ...ALL_COUNTED,
 } as const;
 
-test("counts sites by condition and version, without their names", () => {
+test("counts sites by state and version, without their names", () => {
   const offline = { site: { presence: "offline" } } as const;
   const members = [
     siteOf("s-1", {}, { assigned: 2 }),
@@ -51,7 +52,7 @@ test("counts are those of the API", () => {
   const members = [siteOf("s-1", {}, { assigned: 2 }), siteOf("s-2"), siteOf("s-3", { state: "failed" })];
   const snapshot = snapshotOf({ members, runs: [seen(runOf({ "s-1": [0, "applying"] }), MOVING)] });
   const counted = samplesOf(fleetMetrics(snapshot));
-  for (const [state, sites] of Map.groupBy(fleetView(snapshot).sites, ({ condition }) => condition))
+  for (const [state, sites] of Map.groupBy(fleetView(snapshot).sites, groupOfSite))
     expect(counted.get(`skerry_hub_sites{state="${state}"}`)).toBe(sites.length);
 });
 

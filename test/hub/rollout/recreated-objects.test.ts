@@ -22,7 +22,7 @@ it.each([
   );
   expect(revertWarnings(preview)).toEqual(isPromised ? [] : [expect.stringContaining("the rollback fails at 1 site")]);
   expect(revertSite(fleet.site("a").state, hub.facts(), versions)).toMatchObject({
-    message: expect.stringMatching(isPromised ? /^pos rolls back [^;]*$/ : /^pos tries to roll back .* fails at a\./),
+    message: expect.stringMatching(isPromised ? /^pos rolls back [^;]*$/ : /^pos tries to roll back .* fails at a,/),
   });
   fleet.play("north names v1");
   expect(rollbackPreview(hub.run("north"), hub.facts(), hub.fleet.values(), versions).mayFail).toBe(preview.mayFail);

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { areaAround, gridLines, mapCells, projectionFor } from "../../../hub/ui/fleet/map-cells.ts";
 import { areaOf, areaText, isInside, positionOf } from "../../../shared/api/position.ts";
 
-const at = (lat: string, lon: string) => ({ id: `${lat} ${lon}`, name: "", labels: { lat, lon } });
+const at = (lat: string, lon: string) => ({ id: `${lat} ${lon}`, name: "", state: "healthy", labels: { lat, lon } });
 
 it.each([
   ["54.32", "10.13", { lat: 54.32, lon: 10.13 }],

@@ -83,8 +83,8 @@ function fleetWith(...troubles: Trouble[]): Snapshot {
   return snapshotOf({ members: [troubles.reduce(withTrouble, siteOf("s-1"))], standings });
 }
 
-function listed(snapshot: Snapshot, condition: "unhealthy" | "offline" | "unknown"): number {
-  return siteList(snapshot, new Map(), { selector: {}, states: [condition], waiting: false, limit: 9 }).total;
+function listed(snapshot: Snapshot, state: "unhealthy" | "offline" | "unknown"): number {
+  return siteList(snapshot, new Map(), { selector: {}, states: [state], waiting: false, limit: 9 }).total;
 }
 
 const ALL = [...HARMLESS, ...HARMFUL];
@@ -119,17 +119,20 @@ test.each(HARMFUL)("$name alone is alerted either as a node or as stuck", (troub
 });
 
 test.each(ALL)("$name alone is one cause", (trouble) => {
-  expect(fleetView(fleetWith(trouble)).sites).toMatchObject([{ causes: [{ code: trouble.code }] }]);
+  const counted = [...samplesOf(fleetMetrics(fleetWith(trouble)))].filter(
+    ([name, count]) => name.startsWith("skerry_hub_sites_with_cause") && count > 0,
+  );
+  expect(counted).toEqual([[`skerry_hub_sites_with_cause{cause="${trouble.code}"}`, 1]]);
 });
 
 test.each([
   ["offline", { presence: "offline" }, "1 of 1 sites has failed, and 1 is offline."],
   ["unknown", { boot: "f".repeat(16) }, "1 of 1 sites has failed, none is offline, and the state of 1 is unknown."],
-] as const)("a rollback does not hide that a site is %s", (condition, site, line) => {
+] as const)("a rollback does not hide that a site is %s", (state, site, line) => {
   const snapshot = fleetWith({ ...ROLLBACK, site });
   expect(describeHealth(fleetHealth(fleetView(snapshot).sites))).toBe(line);
-  expect(fleetView(snapshot).sites).toMatchObject([{ state: condition }]);
-  expect(listed(snapshot, condition)).toBe(1);
+  expect(fleetView(snapshot).sites).toMatchObject([{ state }]);
+  expect(listed(snapshot, state)).toBe(1);
 });
 
 test.each(PAIRS)("the status tells each of the causes %s and %s once", (_a, _b, pair) => {

@@ -118,10 +118,7 @@ test("a site outside the scope of a version is not behind, and does not lack the
   const lab = await ShopLab.open();
   lab.publish(5, undefined, { scope: [{ sites: { ring: "shop" } }] });
   await lab.release("1.4.0");
-  expect([lab.row("s-1"), lab.row("s-2")]).toMatchObject([
-    { condition: "empty", behind: [] },
-    { condition: "healthy" },
-  ]);
+  expect([lab.row("s-1"), lab.row("s-2")]).toMatchObject([{ state: "empty", behind: [] }, { state: "healthy" }]);
 });
 
 test.each<BehindReason>([

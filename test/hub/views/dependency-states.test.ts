@@ -153,16 +153,6 @@ test("the alert for a certificate waits for `alerts.certificate`", async () => {
   expect(found).toMatchObject({ doctor: ["certificate", expect.any(String)], alerts: [] });
 });
 
-test("the problems of a hub before 0.6.0 need a person", () => {
-  const view = {
-    ...fleetView(snapshotOf({})),
-    findings: undefined,
-    dependencies: undefined,
-    problems: [{ code: "database", message: "full" }],
-  };
-  expect(attentionOf(view)).toMatchObject([{ title: "The hub cannot write to its database", reason: "full" }]);
-});
-
 test("a limited role sees the states, but no names of other bundles", () => {
   const snapshot = snapshotWith({
     mirror: { ...mirror, lacks: ["pos 1.2.0"] },

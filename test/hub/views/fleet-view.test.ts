@@ -6,6 +6,7 @@ import { versionNames } from "../../../hub/views/bundles/known-versions.ts";
 import { eventView, fleetView, rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
 import { fleetView as schema } from "../../../shared/api/fleet.ts";
 import type { RunStatus } from "../../../shared/api/run-status.ts";
+import { groupOfSite } from "../../../shared/findings/state-groups.ts";
 import { allowedVerbs, type RunPhase } from "../../../shared/run-verbs.ts";
 import { ALL_COUNTED, digestOf, memberOf, sampleOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
@@ -62,7 +63,7 @@ describe("connection", () => {
   });
 });
 
-describe("condition", () => {
+describe("the group of a state", () => {
   const reported = (ms: number) => {
     const { site } = siteOf("s-1");
     return { report: site.report === null ? null : { ...site.report, at: NOW - ms } };
@@ -85,15 +86,15 @@ describe("condition", () => {
     ["unknown", siteOf("s-1", {}, { site: { heardAt: 0, report: null } })],
     ["healthy", siteOf("s-1", {}, { site: reported(13 * HOUR) })],
     ["unknown", siteOf("s-1", {}, { site: reported(13 * HOUR + 1) })],
-  ])("%s", (condition, member) => {
-    expect(viewOf(member).condition).toBe(condition);
+  ])("%s", (group, member) => {
+    expect(groupOfSite(viewOf(member))).toBe(group);
   });
 
   it("without objects, a bundle is healthy after one healthy second", () => {
     const withoutObjects = (healthyFor: number) => {
       const member = siteOf("s-1", { healthyFor });
       for (const item of member.site.report?.body.items ?? []) delete item.objects;
-      return viewOf(member).condition;
+      return groupOfSite(viewOf(member));
     };
     expect([withoutObjects(0), withoutObjects(1)]).toEqual(["unhealthy", "healthy"]);
   });
@@ -101,7 +102,7 @@ describe("condition", () => {
   it("a site without bundles is empty", () => {
     const member = siteOf("s-1");
     member.site.report?.body.items.splice(0);
-    expect(viewOf(member).condition).toBe("empty");
+    expect(groupOfSite(viewOf(member))).toBe("empty");
   });
 
   it("an assigned bundle that is refused and never ran is a failure with its code", () => {
@@ -117,7 +118,7 @@ describe("condition", () => {
     const body = member.site.report?.body;
     if (body !== undefined) body.refused = [{ bundle: "kiosk", digest: "ab".repeat(16), code: "threshold" }];
     const site = viewOf(member);
-    expect(site.condition).toBe("failed");
+    expect(site.state).toBe("refused");
     expect(site.bundles.map(({ bundle, state, refused }) => [bundle, state, refused.map(({ code }) => code)])).toEqual([
       ["kiosk", "none", ["threshold"]],
       ["pos", "committed", []],

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { fleetView, rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { fleetHealth, STATE_LABELS, shownState } from "../../../shared/findings/site-state.ts";
+import { groupOfSite } from "../../../shared/findings/state-groups.ts";
 import { auditChanges } from "../../../shared/texts/audit-text.ts";
 import { phaseLabel } from "../../../shared/texts/labels.ts";
 import { describeHealth } from "../../../shared/texts/site-health.ts";
@@ -101,7 +102,7 @@ test("a held site that waits for its first version of a bundle is not moving", a
   lab.site("s-5").dark = false;
   await lab.site("s-5").hello();
   await lab.pass(15);
-  expect(fleet().sites.at(-1)).toMatchObject({ id: "s-5", connection: "online", condition: "empty" });
+  expect(fleet().sites.at(-1)).toMatchObject({ id: "s-5", connection: "online", state: "empty" });
 });
 
 test.each([
@@ -116,7 +117,7 @@ test.each([
   const refused = [{ bundle: "pos", digest: shortenDigest(lab.run("pos-1").run.target.digest), code: "requires" }];
   const head = { number: site.number + 1, boot: site.boot, ...site.holds, at: formatTimestamp(lab.clock.now()) };
   await Promise.all([site.say("up/report", { ...head, synced: true, items: [], refused }), lab.settle()]);
-  expect(fleet().sites).toMatchObject([{ condition: "failed" }]);
+  expect(fleet().sites.map(groupOfSite)).toEqual(["failed"]);
   expect([describeHealth(fleetHealth(fleet().sites)), lastRun().health]).toEqual([expected, expected]);
 });
 

@@ -23,7 +23,7 @@ function reporting(more: Partial<Report>): FleetMember {
 const WITHOUT_POS = reporting({ items: [] });
 const lacking = (standing: Standing): Partial<Snapshot> => ({ members: [WITHOUT_POS], standings: [standing] });
 
-test.each<[code: string, condition: string, text: string, Partial<Snapshot>]>([
+test.each<[code: string, group: string, text: string, Partial<Snapshot>]>([
   [
     "storage",
     "failed",
@@ -44,18 +44,19 @@ test.each<[code: string, condition: string, text: string, Partial<Snapshot>]>([
     "lacks the bundle pos 1.1.0, because it joined late",
     lacking(standingOf({ "s-1": "late" })),
   ],
-])("view, page, metrics and alerts name the cause %s", (code, condition, text, more) => {
+])("view, page, metrics and alerts name the cause %s", (code, group, text, more) => {
   const snapshot = snapshotOf(more);
   const fleet = fleetView(snapshot);
   const named = expect.stringContaining(text);
-  expect(fleet.sites).toMatchObject([{ condition, cause: { code, message: named } }]);
+  expect(fleet.sites).toMatchObject([{ findings: [{ cause: code === "no-report" ? "starting" : code }] }]);
+  expect(samplesOf(fleetMetrics(snapshot)).get(`skerry_hub_sites{state="${group}"}`)).toBe(1);
   expect(fleet.sites.flatMap(detailsOf)).toEqual([named]);
   expect(attentionOf(fleet)).toMatchObject([{ reason: named }]);
   expect(samplesOf(fleetMetrics(snapshot)).get(`skerry_hub_sites_not_healthy{cause="${code}"}`)).toBe(1);
   expect(byKind(problemsOf(snapshot, new Map(), TIMES)).stuck.get("s-1")?.words).toEqual(named);
 });
 
-test("a site whose refusal has paused its run stays failed, with its own words", () => {
+test("a site whose refusal has paused its run stays refused, with its own words", () => {
   const { site, ...member } = siteOf("s-1", { digest: digestOf(1).slice(0, 32) }, { assigned: 2, run: "pos-2" });
   const version = { bundle: "pos", digest: digestOf(2).slice(0, 32) };
   const report = site.report && {
@@ -65,14 +66,14 @@ test("a site whose refusal has paused its run stays failed, with its own words",
   const refusals = [{ ...version, words: "the registry refuses it" }];
   const members = [{ ...member, site: { ...site, report, refusals } }];
   const { sites } = fleetView(snapshotOf({ members, runs: [seen(runOf({ "s-1": [0, "failed"] }))] }));
-  expect(sites).toMatchObject([{ condition: "failed", cause: { message: "the registry refuses it" } }]);
+  expect(sites).toMatchObject([{ state: "refused", findings: [{ words: "the registry refuses it" }] }]);
 });
 
 test("a site that the store knows as online is healthy only with a connection", () => {
   const { sites } = fleetView(snapshotOf({ members: [siteOf("s-1"), siteOf("s-2")], connected: new Set(["s-1"]) }));
   expect(sites).toMatchObject([
-    { condition: "healthy", connection: "online", cause: null },
-    { condition: "offline", connection: "offline", cause: { code: "offline" } },
+    { state: "healthy", connection: "online", findings: [] },
+    { state: "offline", connection: "offline", findings: [{ cause: "offline" }] },
   ]);
 });
 
@@ -86,10 +87,10 @@ describe("a site without a bundle", () => {
     ["is empty where only a later run selects it", "empty", standingOf({ "s-1": "no-stable" })],
     ["is empty where the rollout selects others now", "empty", standingOf({ "s-2": "late" })],
     ["is empty where a person skipped it", "empty", standingOf({ "s-1": "skipped" })],
-    ["is moving while it waits in a run", "moving", standingOf({ "s-1": "pace" })],
+    ["is waiting while it waits in a run", "waiting", standingOf({ "s-1": "pace" })],
     ["is unhealthy where it cannot have it", "unhealthy", standingOf({ "s-1": "ineligible" })],
-  ])("%s", (_title, condition, standing) => {
-    expect(fleetView(snapshotOf(lacking(standing))).sites).toMatchObject([{ condition }]);
+  ])("%s", (_title, state, standing) => {
+    expect(fleetView(snapshotOf(lacking(standing))).sites).toMatchObject([{ state }]);
   });
 });
 
@@ -108,7 +109,7 @@ describe("a replaced machine on a restored hub", () => {
     ["it is behind in a rollout", [standingOf({ "s-1": "restore" })]],
   ])("lacks the bundle that its site had, if %s", (_, standings) => {
     const fleet = viewOf(replaced, standings);
-    expect(fleet.sites).toMatchObject([{ condition: "unhealthy", cause: { code: "missing" } }]);
+    expect(fleet.sites).toMatchObject([{ state: "unhealthy", findings: [{ cause: "missing" }] }]);
     expect(fleet.sites.flatMap(detailsOf)).toEqual([
       expect.stringMatching(/lacks the bundle pos.*because the hub was restored/),
     ]);
@@ -118,6 +119,6 @@ describe("a replaced machine on a restored hub", () => {
     ["its record no longer lists", { bundles: ["web"] }],
     ["its site never had", { site: { ...replaced.site, commits: {} } }],
   ])("does not lack a bundle that %s", (_, more) => {
-    expect(viewOf({ ...replaced, ...more }).sites).toMatchObject([{ condition: "healthy" }]);
+    expect(viewOf({ ...replaced, ...more }).sites).toMatchObject([{ state: "healthy" }]);
   });
 });

@@ -9,7 +9,7 @@ import type { SiteRow } from "../../../shared/api/site.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { ZONE_LABEL } from "../../../shared/waves/time-zone.ts";
 import { ShopLab, SOAKING } from "./shop-lab.ts";
-import { attentionOf } from "./shown.ts";
+import { attentionOf, firstCauseOf } from "./shown.ts";
 
 function withFirstSite(snapshot: Snapshot, change: (site: Site) => Partial<Site>): Snapshot {
   const members = snapshot.members.map((member) =>
@@ -36,7 +36,7 @@ test("sites that a floor keeps above the file's version are not counted as rolle
   for (const version of ["1.1.0", "1.2.0", "1.0.0"]) await lab.release(version);
   expect(lab.site("s-1").version("pos")).toBe("1.1.0");
   expect(lab.view("pos-3")?.words).toMatch(/ 0 of 4 sites have rolled back\. .* cannot roll back\.$/);
-  expect(lab.row("s-1")?.cause?.message).toMatch(/^cannot roll back from pos 1\.1\.0: .*floor/);
+  expect(firstCauseOf(lab.row("s-1"))).toMatch(/^cannot roll back from pos 1\.1\.0: .*floor/);
   expect(lab.view("pos-3")?.next).toBe("Release a fix. `skerry rollout ls` says why rollouts/pos.yaml starts no run.");
   expect(lab.view("pos-3")?.waves.map(({ state }) => state)).not.toContain("waiting");
 });

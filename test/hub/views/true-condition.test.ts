@@ -7,12 +7,13 @@ import { lastFailure } from "../../../hub/views/sites/site-history.ts";
 import { siteRows } from "../../../hub/views/sites/site-list.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
+import { groupOfSite } from "../../../shared/findings/state-groups.ts";
 import type { SiteEvent } from "../../../shared/messages/event.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import { byKind } from "../alerts/by-kind.ts";
 import { digestOf, specOf, targetOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
-import { detailsOf } from "./shown.ts";
+import { detailsOf, firstCauseOf } from "./shown.ts";
 
 const short = (version: number) => digestOf(version).slice(0, 32);
 
@@ -27,8 +28,8 @@ function shown(member: FleetMember, more: Partial<Snapshot> = {}) {
   const row = siteRows(snapshot, new Map())(member);
   const problems = byKind(problemsOf(snapshot, new Map(), { offline: 1, stuck: 1, backup: 1 }));
   return {
-    condition: row.condition,
-    cause: row.cause?.message,
+    group: groupOfSite(row),
+    cause: firstCauseOf(row),
     bundles: row.bundles.map(({ bundle }) => bundle),
     why: row.bundles.flatMap(({ why }) => why ?? []),
     reasons: detailsOf(row),
@@ -36,7 +37,7 @@ function shown(member: FleetMember, more: Partial<Snapshot> = {}) {
   };
 }
 
-const WELL = { condition: "healthy", cause: undefined, bundles: ["pos"], why: [], reasons: [], alerts: [] };
+const WELL = { group: "healthy", cause: undefined, bundles: ["pos"], why: [], reasons: [], alerts: [] };
 
 describe("a version that failed with an older site record", () => {
   const withRecord = (member: FleetMember): FleetMember => {
@@ -52,9 +53,9 @@ describe("a version that failed with an older site record", () => {
 
   test("is no failure while it is assigned with the new one", () => {
     const member = siteOf("s-1", { state: "reverted", failed: { ...failed, record: 1 } }, { assigned: 2 });
-    expect(shown(member).condition).toBe("failed");
+    expect(shown(member).group).toBe("failed");
     expect(shown(withRecord(member))).toMatchObject({
-      condition: "moving",
+      group: "moving",
       reasons: ["has not started the update of pos"],
     });
   });
@@ -68,7 +69,7 @@ describe("a refused version", () => {
     expect(shown(refusing("scope", bundle))).toEqual(WELL);
   });
 
-  test("of a removed key changes neither condition nor bundles, and is an alert", () => {
+  test("of a removed key changes neither state nor bundles, and is an alert", () => {
     expect(shown(refusing("threshold", "trial"))).toEqual({
       ...WELL,
       reasons: [expect.stringMatching(/^would refuse trial/)],
@@ -77,7 +78,7 @@ describe("a refused version", () => {
   });
 
   test.each(["scope", "threshold"] as const)("that is assigned is a failure: %s", (code) => {
-    expect(shown(refusing(code, "pos", 2)).condition).toBe("failed");
+    expect(shown(refusing(code, "pos", 2)).group).toBe("failed");
   });
 });
 
@@ -86,20 +87,20 @@ describe("a site that does not start its assignment", () => {
   const delay = "the signed pace lets this site start at 2026-11-09T08:00:00Z";
 
   test("is no problem while it waits for its signed delay, unless what it runs is not healthy", () => {
-    const waiting = { condition: "moving", cause: `starts the update of pos later: ${delay}`, alerts: [] };
+    const waiting = { group: "moving", cause: `starts the update of pos later: ${delay}`, alerts: [] };
     expect(shown(blocked(`rushed: ${delay}`))).toMatchObject(waiting);
     const sick = blocked(`rushed: ${delay}`, { objects: { total: 2, healthy: 1, drifted: 0 } });
-    expect(shown(sick)).toMatchObject({ condition: "unhealthy", cause: "pos is not healthy", alerts: ["stuck"] });
+    expect(shown(sick)).toMatchObject({ group: "unhealthy", cause: "pos is not healthy", alerts: ["stuck"] });
   });
 
   test("names the bundle that it waits for", () => {
     const cause = "has not started the update of pos: needs db 2.0.0 or newer";
-    expect(shown(blocked("requires: needs db 2.0.0 or newer"))).toMatchObject({ condition: "moving", cause });
+    expect(shown(blocked("requires: needs db 2.0.0 or newer"))).toMatchObject({ group: "moving", cause });
   });
 
   test("has failed if the version failed there before another one did", () => {
     const member = blocked("failed-before", { state: "reverted", failed: { digest: short(3), code: "kube" } });
-    expect(shown(member)).toMatchObject({ condition: "failed", cause: expect.stringContaining("failed here before") });
+    expect(shown(member)).toMatchObject({ group: "failed", cause: expect.stringContaining("failed here before") });
   });
 });
 

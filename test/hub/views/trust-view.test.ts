@@ -29,7 +29,7 @@ describe("the view of a site", () => {
     const before = fleetView(snapshotOf({ members, root: null }));
     expect([before.root, before.sites[0]?.bundles[0]?.epoch]).toEqual([0, null]);
     expect(viewOf(siteOf("s-1")).bundles[0]?.flags).toEqual([]);
-    expect(viewOf(siteOf("s-1", { flags: ["key-left"] })).condition).toBe("healthy");
+    expect(viewOf(siteOf("s-1", { flags: ["key-left"] })).state).toBe("healthy");
   });
 
   it("has its head, and since when its sources may withhold news", () => {
@@ -66,12 +66,12 @@ describe("the view of a site", () => {
   ] as const)("retired it is no failure, though it is %s", (_words, item, site) => {
     const member = siteOf("s-1", item, { site });
     const view = viewOf({ ...member, barred: "its site record retires it", retired: true });
-    expect([view.condition, view.barred]).toEqual(["retired", null]);
+    expect([view.state, view.barred]).toEqual(["retired", null]);
   });
 
   it("has the reason why it gets no new assignments", () => {
     expect(viewWith({}, { barred: "its site record is not valid under root 4" })).toMatchObject({
-      condition: "healthy",
+      state: "healthy",
       barred: "its site record is not valid under root 4",
     });
   });

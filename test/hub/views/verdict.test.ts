@@ -8,7 +8,6 @@ import type { Grant } from "../../../shared/grants/grant.ts";
 import { isRestored } from "../../../shared/texts/freeze-text.ts";
 import { judgeByBlockers } from "../../../shared/texts/verdict.ts";
 import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";
-import { attentionOf } from "./shown.ts";
 
 const SHOPS: Grant[] = [{ roles: ["viewer"], sites: { ring: "shop" } }];
 const FREEZE = { verb: "pause", who: "ada", reason: "holidays", until: Date.parse("2027-01-04T00:00:00Z") } as const;
@@ -86,13 +85,11 @@ test.each(["hub", "rollout staging"])("a person who is called %s is still a pers
 test.each([
   ["paused", { verb: "pause", ...BY_ADA }, "To continue, run `skerry fleet resume --reason TEXT`."],
   ["frozen", FREEZE, "The freeze ends by itself at 2027-01-04 00:00 UTC."],
-] as const)("a %s fleet is one item, with or without a run that waits, at any hub", async (state, pause, next) => {
+] as const)("a %s fleet is one item, with or without a run that waits", async (state, pause, next) => {
   const lab = await ShopLab.running();
   await lab.hub.actOnFleet(pause);
   const items = [{ title: `The fleet is ${state}`, next }];
   expect(lab.attention()).toMatchObject(items);
   await lab.release("1.1.0");
   expect(lab.attention()).toMatchObject(items);
-  const runs = lab.fleet().runs.map(({ blockers: _blockers, verdict: _verdict, ...ofOlderHub }) => ofOlderHub);
-  expect(attentionOf({ ...lab.fleet(), runs, findings: undefined })).toMatchObject(items);
 });

@@ -50,7 +50,7 @@ test.concurrent("behind Squid a site uses HTTPS requests, and on LTE it returns 
   const network = { transport: "https", proxy: shop.network.proxy, keepalive: { seconds: 45, reason: "default" } };
   await expectAtHub("squid", { network, proxy: expect.stringContaining("Shop Firewall") });
   await shop.network.setFirewall("LTE");
-  await expectAtHub("squid", { network: { transport: "websocket" }, proxy: null, condition: "healthy" });
+  await expectAtHub("squid", { network: { transport: "websocket" }, proxy: null, state: "healthy" });
 });
 
 test.concurrent("HTTPS requests work with a round trip of 2 s and 5 % loss", async () => {

@@ -92,7 +92,7 @@ test("when all known proxies are dead, `install` gives a new one to the agent of
   const install = ["install", "--join", joinFile, "--image", shop.agentImage, ...(await startSquid(THIRD))];
   await expect(node.run(...piped(THIRD, "skerry-agent", install.slice(0, -2)))).rejects.toThrow("--ca FILE");
   expect(await node.run(...piped(THIRD, "skerry-agent", install))).toContain(`proxy proxy.wan.test:${THIRD}`);
-  await untilConnectedThrough(THIRD, { agent: "9.0.0", condition: "healthy", networkSettings: { state: "given-up" } });
+  await untilConnectedThrough(THIRD, { agent: "9.0.0", state: "healthy", networkSettings: { state: "given-up" } });
   expect(await node.run(...piped(THIRD, "skerry-agent", install))).not.toContain("applied");
   const objects = await node.kubectl(
     "--namespace=skerry-system",

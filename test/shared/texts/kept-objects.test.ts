@@ -3,8 +3,7 @@ import type { SiteView } from "../../../shared/api/fleet.ts";
 import { keptGroups } from "../../../shared/texts/kept-objects.ts";
 
 const kept = (object: string) => ({ bundle: "sign", object, message: "is kept" });
-const site = (id: string, condition: string, ...objects: string[]) =>
-  ({ id, condition, kept: objects.map(kept) }) as SiteView;
+const site = (id: string, state: string, ...objects: string[]) => ({ id, state, kept: objects.map(kept) }) as SiteView;
 
 it("lists each kept object once for the fleet, without retired sites", () => {
   const [claim, namespace] = ["v1 PersistentVolumeClaim sign/films", "v1 Namespace sign"];

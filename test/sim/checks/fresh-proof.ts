@@ -1,4 +1,5 @@
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import { groupOfSite } from "../../../shared/findings/state-groups.ts";
 import type { HubHost } from "../hub/hub-host.ts";
 import type { SimSite } from "../site/sim-site.ts";
 import type { Facts } from "./facts.ts";
@@ -9,19 +10,17 @@ export function checkFreshProof(checker: Facts, host: HubHost | undefined, sites
   if (host === undefined || snapshot === undefined) return;
   const fleet = fleetView(snapshot);
   for (const [code, isFailing] of Object.entries(host.failing())) {
-    if (isFailing && !fleet.problems?.some((problem) => problem.code === code))
+    if (isFailing && !fleet.problems.some((problem) => problem.code === code))
       checker.fail("proof", `the hub does not say that it cannot use its ${code}`, []);
   }
   const members = new Map(snapshot.members.map((member) => [member.id, member]));
   const shown = new Map(fleet.sites.map((view) => [view.id, view]));
   for (const site of sites) {
     const [member, view] = [members.get(site.id), shown.get(site.id)];
-    if (member === undefined || view === undefined || ["empty", "retired"].includes(view.condition)) continue;
-    const fail = (words: string) => checker.fail("proof", `${site.id} is ${view.condition}, and ${words}`, [site.id]);
-    if (view.condition !== "healthy") {
-      if (view.cause == null) fail("no cause is named");
-      continue;
-    }
+    if (member === undefined || view === undefined || ["empty", "retired"].includes(view.state)) continue;
+    const fail = (words: string) => checker.fail("proof", `${site.id} is ${view.state}, and ${words}`, [site.id]);
+    if (view.state !== "healthy" && view.findings.length === 0) fail("no cause is named");
+    if (groupOfSite(view) !== "healthy") continue;
     const report = member.site.report?.body;
     if (!site.connected) fail("has no connection");
     if (report === undefined || site.sentWhileFailing(report)) fail("its cycles fail");

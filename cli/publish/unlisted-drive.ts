@@ -9,10 +9,10 @@ import { humanReadablePath, mirrorPath, readIndex } from "../../shared/source/mi
 const VERSION_FILE = /^(?:bundle\.json(?:\.[^.]+\.sig)?|(?:bundle|all|from-[0-9a-f]+)\.zst)$/;
 
 /**
- * Finds the files that release 0.8.0 has written to a drive, which has no list of them. Returns
- * null if the folder is not a drive.
+ * Finds the files that Skerry has written to a drive that has no list of them. Returns null if the
+ * folder is not a drive.
  */
-export async function filesOfOlderDrive(mirror: MirrorFolder): Promise<string[] | null> {
+export async function filesOfUnlistedDrive(mirror: MirrorFolder): Promise<string[] | null> {
   const roots = await mirror.names("root");
   // Only a mirror or a fleet repository has its roots as JSON.
   if (roots.includes("1.json") || !(await isDrive(mirror))) return null;
