@@ -119,9 +119,10 @@ build:
   - images/registry-client.ts
   - moves.ts
   - new-bundle.ts
+  - other-defaults.ts
   - same-version.ts
   - schema/validator.ts
-  - secrets/encrypted-files.ts
+  - source-content.ts
   - staged-bundle.ts
   - yaml-text.ts
 

@@ -35,7 +35,7 @@ import {
 } from "../release/plan-release.ts";
 import { bundleRule, checkContent, reviewRelease } from "../release/review-release.ts";
 import { signRelease } from "../release/run-release.ts";
-import { hasSameContent } from "../release/versions/choose-version.ts";
+import { hasContentOf } from "../release/versions/choose-version.ts";
 import { differentValueWarnings } from "../secrets/different-values.ts";
 import { chooseVersions, publishedVersion, type VersionMove } from "./choose-versions.ts";
 import {
@@ -226,7 +226,7 @@ function refuseStaleVersion(
       isHigherVersion(before, version) ||
       (!isHigherVersion(version, before) && earlier.some((each) => each.version === version));
     if (!changed.has(file) || before === version || isRevert || manifest === undefined) continue;
-    if (hasSameContent(release.built.manifest, manifest)) continue;
+    if (hasContentOf(release, manifest)) continue;
     throw new AppError(
       "digest",
       `${release.name} ${version} does not have the content that ${release.draft.path} has now`,
@@ -253,7 +253,7 @@ async function refuseUndoneRevert(release: BuiltRelease, rollouts: readonly Trac
     ({ ref }) =>
       written?.every((image) => image.split("@")[0] !== ref) && running.images.some((each) => each.ref === ref),
   );
-  if (returns === undefined && !hasSameContent(built.manifest, running)) return;
+  if (returns === undefined && !hasContentOf(release, running)) return;
   throw new AppError(
     "config",
     `a release would undo the revert, and choose ${returns?.ref ?? "the same content"} again`,

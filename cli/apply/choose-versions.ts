@@ -6,7 +6,7 @@ import type { BundleSource } from "../build/bundle-source.ts";
 import type { NamedVersion } from "../checkout/rollout-files.ts";
 import { type PublishedVersion, readSignedManifest } from "../git/bundle-history.ts";
 import { type BuiltRelease, isStillSigned } from "../release/plan-release.ts";
-import { chooseVersion, hasSameContent } from "../release/versions/choose-version.ts";
+import { chooseVersion, hasContentOf } from "../release/versions/choose-version.ts";
 import type { Comparison } from "./comparison.ts";
 import { changeSince } from "./folder-history.ts";
 import { type NoRollback, obstacleTo, returnableVersions, rollbackBefore, type TrackedRollout } from "./rollbacks.ts";
@@ -84,12 +84,10 @@ function namedMove({ version, where }: BundleSource, rollouts: readonly TrackedR
 }
 
 /** Returns the published versions that have the folder's content and are valid, newest first. */
-async function equalVersions(
-  { roots }: Comparison,
-  { history, built, draft }: BuiltRelease,
-): Promise<Map<string, PublishedVersion>> {
+async function equalVersions({ roots }: Comparison, release: BuiltRelease): Promise<Map<string, PublishedVersion>> {
+  const { history, draft } = release;
   const equal = new Map<string, PublishedVersion>();
-  for (const published of history.versions.filter(({ manifest }) => hasSameContent(built.manifest, manifest))) {
+  for (const published of history.versions.filter(({ manifest }) => hasContentOf(release, manifest))) {
     const { manifest, commit } = published;
     if (isStillSigned({ manifest, document: await readSignedManifest(draft.folder, commit) }, roots))
       equal.set(manifest.version, published);
@@ -110,7 +108,7 @@ async function isHeldBack(
   // A new epoch or signing key must not bring the content back either.
   const hasContent = ({ version }: NamedVersion): boolean => {
     const manifest = publishedVersion(release, version)?.manifest;
-    return manifest !== undefined && hasSameContent(built.manifest, { ...manifest, epoch: built.manifest.epoch });
+    return manifest !== undefined && hasContentOf(release, { ...manifest, epoch: built.manifest.epoch });
   };
   if (hasContent(present)) return hub?.rollouts.some((each) => each.name === name && each.isStopped) === true;
   const left = earlier.find(hasContent);
@@ -142,11 +140,12 @@ function withAwaited(forward: readonly TrackedRollout[], all: readonly TrackedRo
  * A cancelled job, or one whose branch is not merged yet, may have published the version already.
  */
 async function forwardVersion(
-  { built, taken }: BuiltRelease,
+  release: BuiltRelease,
   rollouts: readonly TrackedRollout[],
   equal: ReadonlyMap<string, PublishedVersion>,
   runs: RunPreview,
 ): Promise<string> {
+  const { built, taken } = release;
   const last = built.manifest.version;
   const published = equal.get(last);
   let reusable = published === undefined ? [] : [published.manifest];
@@ -155,5 +154,5 @@ async function forwardVersion(
       isHigherVersion(rollout.present.version, last) || rollout.earlier.some(({ version }) => version === last);
     if (isPast || (published && (await runs.isBelowFloor(rollout, published)))) reusable = [];
   }
-  return chooseVersion(built.manifest, { taken, reusable, deployed: rollouts.map(({ present }) => present.version) });
+  return chooseVersion(release, { taken, reusable, deployed: rollouts.map(({ present }) => present.version) });
 }

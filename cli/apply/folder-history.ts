@@ -5,11 +5,8 @@ import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
 import { type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import { readBundle } from "../build/build-bundle.ts";
 import { followedPaths } from "../build/content/hotfix-files.ts";
-import { ErrorList } from "../build/error-list.ts";
-import { pinImages, readLock } from "../build/images/lock-file.ts";
-import { readEncryptedFiles } from "../build/secrets/encrypted-files.ts";
+import { contentAt } from "../build/source-content.ts";
 import { unverifiedNumber } from "../git/document-history.ts";
 import { type BundleFolder, findBlobs, treeAt } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
@@ -64,17 +61,6 @@ export async function changeSince(since: BundleFolder): Promise<FolderChange> {
     change = kind;
   }
   return change;
-}
-
-/**
- * A comment or a README is no content. Returns null if the folder cannot be read at that commit.
- */
-function contentAt(folder: BundleFolder): Promise<object | null> {
-  return new ErrorList().attempt<object | null>(async () => {
-    const { files, overlays, source } = await readBundle(folder);
-    const pinned = pinImages([...files, ...(await readEncryptedFiles(folder, source))], await readLock(folder));
-    return [pinned.files.map(({ object }) => object), overlays, source.policy, source.restartOnChange];
-  }, null);
 }
 
 /** Returns the sites whose plain values, and those whose secrets, have changed since the commit. */

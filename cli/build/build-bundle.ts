@@ -5,6 +5,7 @@ import { delegationFor, type RootDocument } from "../../shared/documents/root.ts
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { schemaError, validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
+import type { Overlay } from "../../shared/render/overlays.ts";
 import { allVariables } from "../../shared/render/secret-variables.ts";
 import type { SignedHistory } from "../git/bundle-history.ts";
 import { type BundleFolder, type Repository, readCommittedText, repositoryName } from "../git/repository.ts";
@@ -54,6 +55,8 @@ export interface BuiltBundle {
   files: { path: string; bytes: Uint8Array }[];
   /** Says where each of the `files` comes from. */
   sources: readonly ObjectFile[];
+  /** Has the files before the build added its defaults, and the settings that are defaults. */
+  written: { files: readonly ObjectFile[]; defaults: readonly string[] };
   /** Each warning begins with `file:line`. */
   warnings: string[];
 }
@@ -111,9 +114,8 @@ export async function tryBuild(
   const validator = new Validator(open.map(({ object }) => object));
   const reruns = markReruns(open, source, bundle.overlays);
   errors.add(reruns.faults);
-  const annotated = source.restartOnChange ? addRestartAnnotations(reruns.files, bundle.overlays) : reruns.files;
   const compiled = compileVariables(
-    addMoveAnnotations(annotated.map(addPruneAnnotation), source, bundle.overlays),
+    addMoveAnnotations(reruns.files.map(addPruneAnnotation), source, bundle.overlays),
     source.policy.variables,
     bundle.overlays,
     (...field) => validator.typeAt(...field),
@@ -121,7 +123,7 @@ export async function tryBuild(
   );
   const declared = Object.keys(allVariables(source.policy.variables, source.policy.secretVariables));
   errors.add(missingQuoteErrors(open, declared));
-  const patched = variantsToPatches(compiled.files, bundle.variants ?? []);
+  const patched = variantsToPatches(withDefaults(compiled.files, source, bundle.overlays), bundle.variants ?? []);
   const ofSecrets = movePatches(encrypted, source);
   const files = [...patched.files, ...encrypted, ...ofSecrets.files];
   const overlays = [...patched.overlays, ...ofSecrets.overlays, ...bundle.overlays];
@@ -203,11 +205,23 @@ export async function tryBuild(
   if (faults.length > 0) return { built: null, faults, warnings };
   const body = Buffer.from(canonicalJson(manifest));
   const content = files.map(({ path, bytes }) => ({ path, bytes }));
+  const asksForRestarts = source.restartOnChange && !source.defaults.includes("/restartOnChange");
+  const asked = asksForRestarts ? addRestartAnnotations(compiled.files, bundle.overlays) : compiled.files;
+  const plain = variantsToPatches(asked, bundle.variants ?? []).files;
+  const written = { files: [...plain, ...encrypted, ...ofSecrets.files], defaults: source.defaults };
   return {
-    built: { manifest, body, digest: sha256Hex(body), files: content, sources: files, warnings },
+    built: { manifest, body, digest: sha256Hex(body), files: content, sources: files, written, warnings },
     faults,
     warnings,
   };
+}
+
+/**
+ * Adds to the objects what they get by default. Only what is added here may be missing from a
+ * version that another release of `skerry` has begun to sign.
+ */
+function withDefaults(files: readonly ObjectFile[], source: BundleSource, overlays: readonly Overlay[]): ObjectFile[] {
+  return source.restartOnChange ? addRestartAnnotations(files, overlays) : [...files];
 }
 
 /** These results stand in for a part with errors, so that the other parts can still be checked. */

@@ -5,6 +5,7 @@ import { type BundleManifest, bundleManifest } from "../../shared/documents/bund
 import {
   dnsLabel,
   duration,
+  durationMs,
   type LabelSelector,
   labelSelector,
   percent,
@@ -12,7 +13,10 @@ import {
   textPattern,
   version,
 } from "../../shared/documents/schema-types.ts";
+import { jsonPointer } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
+import { valueAt } from "../../shared/kubernetes/json-differences.ts";
+import { isJsonObject, type Json } from "../../shared/kubernetes/kube-object.ts";
 import { readYamlWithLines } from "../../shared/yaml/read-yaml.ts";
 import {
   chartKeys,
@@ -213,6 +217,8 @@ export interface BundleSource {
   epoch: number | undefined;
   /** These settings go into the manifest unchanged. */
   policy: Policy;
+  /** Has the JSON pointer of each setting that the file leaves to its default. */
+  defaults: readonly string[];
   /** Returns the location of a JSON pointer as `file:line /pointer`. */
   where(pointer: string): string;
 }
@@ -238,18 +244,19 @@ type Policy = Pick<
 >;
 
 export function readBundleSource(text: string, file: string): BundleSource {
-  const { value, where } = readYamlWithLines(text, file, bundleSource);
+  const { value, written, where } = readYamlWithLines(text, file, bundleSource);
   const { requires, variables, checks, minAgent, remove, hold, recreate, phases, drift, logs, repair } = value;
   const actions = Object.entries(value.actions ?? {}).map(([name, declared]) => ({
     name,
     file: pathInBundle(declared.job, where(`/actions/${name}/job`)),
     signed: { ...declared, job: `actions/${name}.json` },
   }));
+  const deadline = value.health?.deadline ?? "10m";
   const policy = {
     scope: value.scope,
     health: {
-      holdFor: value.health?.holdFor ?? "10s",
-      deadline: value.health?.deadline ?? "10m",
+      holdFor: value.health?.holdFor ?? defaultHoldFor(deadline),
+      deadline,
       ...(value.health?.rules !== undefined && { rules: value.health.rules }),
       ...(value.health?.checks?.[0] !== undefined && { checks: value.health.checks }),
     },
@@ -266,6 +273,8 @@ export function readBundleSource(text: string, file: string): BundleSource {
       ),
     ),
   };
+  const restartOnChange = value.restartOnChange ?? true;
+  const floor = value.floor ?? "30d";
   return {
     name: value.name,
     version: value.version,
@@ -281,13 +290,24 @@ export function readBundleSource(text: string, file: string): BundleSource {
     clusterScoped: value.clusterScoped ?? [],
     movesTo: value.movesTo,
     rerunOnSecretChange: value.rerunOnSecretChange ?? {},
-    restartOnChange: value.restartOnChange ?? value.secretVariables !== undefined,
-    floor: value.floor ?? "previous",
+    restartOnChange,
+    floor,
     from: value.from,
     epoch: value.epoch,
     policy,
+    defaults: unwrittenValues({ ...policy, floor, restartOnChange }, written as Json),
     where,
   };
+}
+
+/** A version must also have time to start, or a short deadline would fail each update. */
+function defaultHoldFor(deadline: string): string {
+  return `${Math.min(30, Math.floor(durationMs(deadline) / 3000))}s`;
+}
+
+function unwrittenValues(value: unknown, written: Json, path: readonly string[] = []): string[] {
+  if (!isJsonObject(value)) return valueAt(written, path) === undefined ? [jsonPointer(path)] : [];
+  return Object.entries(value).flatMap(([key, inner]) => unwrittenValues(inner, written, [...path, key]));
 }
 
 function overlayFiles(

@@ -83,15 +83,9 @@ content: { manifests: manifests }
 scope: [{ sites: {} }]
 # scope: [{ sites: { ring: lab } }, { sites: { role: store }, after: 24h }]
 
-# All objects must be healthy for holdFor before the deadline. Otherwise the site rolls back.
-# A crash later than holdFor is not rolled back, so keep it longer than your application warms up.
-health: { holdFor: 2m, deadline: 10m }
-
-# Pods restart when a ConfigMap or Secret of theirs changes, so that the waves test the change.
-restartOnChange: true
-
-# The oldest version that a site may roll back to: an age, a version, \`previous\` or \`this\`.
-floor: 30d
+# A site rolls back unless all objects are healthy for holdFor before the deadline. It does not roll
+# back for a later crash, so raise holdFor if your application needs longer to warm up.
+# health: { holdFor: 2m, deadline: 10m }
 
 ${REPAIR_LINES}
 # Differences between sites. Write \${REPLICAS} in a value of an object. Other \${...} stay as they are.

@@ -1,7 +1,10 @@
-import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import type { BuiltBundle } from "./build-bundle.ts";
+import { differsOnlyInDefaults, type SignedContent, withSignedContent } from "./other-defaults.ts";
+
+const PLACE = ["version", "epoch", "seq", "prev", "from", "createdAt"] as const;
 
 /** These entries of `source.inputs` depend on the machine. The others come from the commit. */
 const TOOLS: readonly string[] = ["helm", "kubernetes", "kustomize"];
@@ -11,19 +14,33 @@ export function toolsOf({ source }: BundleManifest): string[] {
   return TOOLS.flatMap((tool) => (source.inputs[tool] === undefined ? [] : [`${tool} ${source.inputs[tool]}`]));
 }
 
+/** Returns true if both were built from the same commits of other repositories and shared files. */
+export function hasSameInputs(a: BundleManifest, b: BundleManifest): boolean {
+  return equalJson(a.source.inputs, b.source.inputs, TOOLS);
+}
+
 /**
- * A manifest records the address of the clone and the versions of the tools, which differ from one
+ * The address of the clone, the versions of the tools, and the defaults of `skerry` differ from one
  * machine to the next. If `built` differs from `signed` in nothing else, this returns the build
- * with the bytes of `signed`. Otherwise it returns null.
+ * with the bytes of `signed`. Otherwise it returns null. If only one person vouches for `signed`,
+ * `trusted` is the newest published version, and no other default than its own is accepted.
  */
-export function asSameVersion(built: BuiltBundle, signed: BundleManifest): BuiltBundle | null {
-  const { source } = built.manifest;
+export function asSameVersion(built: BuiltBundle, signed: SignedContent, trusted?: BundleManifest): BuiltBundle | null {
+  const ours = built.manifest;
+  const theirs = signed.manifest;
   const isSame =
-    equalJson(built.manifest, signed, ["source"]) &&
-    equalJson(source, signed.source, ["repo", "inputs"]) &&
-    equalJson(source.inputs, signed.source.inputs, TOOLS);
-  if (!isSame) return null;
-  const manifest = { ...built.manifest, source: signed.source };
-  const body = Buffer.from(canonicalJson(manifest));
-  return { ...built, manifest, body, digest: sha256Hex(body) };
+    PLACE.every((key) => equalJson(ours[key], theirs[key])) &&
+    allowsFloor(built, theirs) &&
+    equalJson(ours.source, theirs.source, ["repo", "inputs"]) &&
+    hasSameInputs(ours, theirs) &&
+    differsOnlyInDefaults(built, signed, trusted);
+  return isSame ? withSignedContent(built, signed) : null;
+}
+
+/** A lower floor would let the hub roll sites back further than this signer means to allow. */
+function allowsFloor({ manifest, written }: BuiltBundle, { floor }: BundleManifest): boolean {
+  if (equalJson(floor, manifest.floor)) return true;
+  const isHigher = compareVersionOrder(floor, manifest.floor) > 0;
+  const allowsRollback = compareVersionOrder(floor, [manifest.epoch, manifest.seq]) < 0;
+  return written.defaults.includes("/floor") && isHigher && allowsRollback;
 }

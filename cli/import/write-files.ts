@@ -48,11 +48,11 @@ async function readBases(fleet: string): Promise<BaseRecords> {
 
 /** `address` identifies the old repository. A login in it may change, and is not stored. */
 export async function readLayout(fleet: string, address: string): Promise<FleetLayout> {
-  const [flat, withoutFloor, rollouts] = [new Set<string>(), new Set<string>(), new Map<string, string>()];
+  const flat = new Set<string>();
+  const rollouts = new Map<string, string>();
   for (const name of await listFolder(join(fleet, "bundles"))) {
     const text = await readTextOrEmpty(join(fleet, "bundles", name, "bundle.yaml"));
     if (text !== "" && !text.includes(ORIGIN_COMMENT.trim())) flat.add(name);
-    if (text !== "" && !/^floor:/m.test(text)) withoutFloor.add(name);
   }
   for (const file of (await listFolder(join(fleet, "rollouts"))).filter((each) => each.endsWith(".yaml"))) {
     const text = await readTextOrEmpty(join(fleet, "rollouts", file));
@@ -63,7 +63,7 @@ export async function readLayout(fleet: string, address: string): Promise<FleetL
     if (!existsSync(join(fleet, path)) || bases[path]?.source === source) return true;
     return content === undefined ? !(path in bases) : content.equals(readFileSync(join(fleet, path)));
   };
-  return { flat, withoutFloor, rollouts, source, isFree };
+  return { flat, rollouts, source, isFree };
 }
 
 const OWNERS_FILE = `${FOLDER}/owners.json`;

@@ -51,11 +51,6 @@ name: ${nameInYaml(name)}
 version: 0.1.0 # \`skerry release\` raises it
 content: { ${content} }
 scope: [{ sites: {} }] # the sites that may run it; {} matches all
-# All objects must be healthy for holdFor before the deadline. Otherwise the site rolls back.
-# A crash later than holdFor is not rolled back, so keep it longer than your application warms up.
-health: { holdFor: 30s, deadline: 10m }
-restartOnChange: true # Pods restart when a ConfigMap or Secret of theirs changes
-floor: 30d # sites may roll back to the versions of the last 30 days
 `;
 }
 

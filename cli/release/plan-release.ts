@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
 import { AGENT_NAMESPACE, type Delegation, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
@@ -35,8 +36,10 @@ import { lockSources } from "../lock/update-lock.ts";
 import { lockRepositories, setRefs } from "../lock/update-repositories.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { openPartialRemoval } from "./checks/partial-removal.ts";
+import { readWaitingVersion } from "./signatures/waiting-version.ts";
 import { chooseVersion } from "./versions/choose-version.ts";
 import { refuseLostVersions } from "./versions/lost-versions.ts";
+import { findSameSources } from "./versions/same-sources.ts";
 
 export interface ReleaseRequest {
   /** Names the bundle's folder in `bundles/`. */
@@ -65,6 +68,8 @@ export interface ReleasePlan {
   draft: Draft;
   /** Holds the version's content. Its number and source commit are not final. */
   built: BuiltBundle;
+  /** These versions have the folder's sources, but another `skerry` or tool has built them. */
+  sameSources: ReadonlyMap<string, BuiltBundle>;
   /** This is the final place in the history, which depends on the chosen version. */
   position: HistoryPosition;
   isPublished: boolean;
@@ -139,7 +144,8 @@ export async function buildRelease(
   const { result, ...rights } = await buildWithRights(context, roots.newest.document, { name, draft }, request, build);
   if (result.built === null) context.printNotes("warning", missingBundleYamlNotes(draft));
   const built = requireBuilt(context, result, errors);
-  refuseFutureEpoch(built.manifest, requireDelegation(rights.root, name, file), file);
+  const delegation = requireDelegation(rights.root, name, file);
+  refuseFutureEpoch(built.manifest, delegation, file);
   if (request.remove && published.length === 0) {
     throw new AppError("not-found", `no version of ${name} is published, so no site has it`, {
       fix: `delete the folder ${draft.path}`,
@@ -154,7 +160,11 @@ export async function buildRelease(
   );
   const { summary, replaces } = partial ?? {};
   const delegates = request.delegate === true;
-  return { name, draft, source, built, ...rights, delegates, rollouts, history, taken, summary, replaces, notes };
+  const rule = { root: rights.root, role: delegation, namespace: BUNDLE_NAMESPACE };
+  const waiting = await readWaitingVersion(repository.folder, name, rule);
+  const content = { draft, built, history, rollouts };
+  const sameSources = await findSameSources(repository, content, waiting);
+  return { name, source, ...content, sameSources, ...rights, delegates, taken, summary, replaces, notes };
 }
 
 /** Returns the version that was last published from this folder. */
@@ -217,9 +227,10 @@ function requireBuilt(context: CliContext, { built, faults, warnings }: BuildRes
 async function chooseForRelease(
   checkout: Checkout,
   roots: RootChain,
-  { name, built, rollouts, history, taken, replaces }: BuiltRelease,
+  release: BuiltRelease,
   wanted: string | undefined,
 ): Promise<VersionChoice> {
+  const { name, rollouts, history, taken, replaces } = release;
   const published = history.versions.map(({ manifest }) => manifest.version);
   const deployed = rollouts.flatMap((rollout) => rollout.deployed ?? []);
   // Content that is already deployed needs no release, even if a newer version exists.
@@ -227,7 +238,7 @@ async function chooseForRelease(
   const known = [...new Set(preferred)].filter((each): each is string => published.includes(each ?? ""));
   const contents = await Promise.all(known.map((each) => findVersion(checkout.repository, name, each)));
   const reusable = contents.filter((content) => isStillSigned(content, roots)).map(({ manifest }) => manifest);
-  const version = chooseVersion(built.manifest, { taken, reusable, deployed }, wanted);
+  const version = chooseVersion(release, { taken, reusable, deployed }, wanted);
   const behind = rollouts.filter((rollout) => rollout.deployed !== version);
   const reverted: RolloutOfBundle[] = [];
   for (const rollout of published.includes(version) && wanted === undefined ? behind : []) {
@@ -247,15 +258,15 @@ export function releaseAs(release: BuiltRelease, choice: VersionChoice): Release
   const { name, root, source, history, built } = release;
   const { version } = choice;
   const delegation = requireDelegation(root, name, source.where("/name"));
+  const committedAt = Date.parse(built.manifest.createdAt) / 1000;
+  const position = positionInHistory({ ...source, version }, delegation, history, committedAt);
+  // People must see what the sites get, which may have the defaults of another `skerry`.
+  const signed = release.sameSources.get(version);
   return {
     ...release,
     ...choice,
-    position: positionInHistory(
-      { ...source, version },
-      delegation,
-      history,
-      Date.parse(built.manifest.createdAt) / 1000,
-    ),
+    built: signed ?? built,
+    position: { ...position, floor: signed?.manifest.floor ?? position.floor },
     isPublished: history.versions.some(({ manifest }) => manifest.version === version),
   };
 }

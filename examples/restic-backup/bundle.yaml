@@ -16,4 +16,4 @@ phases:
   - { name: migrate, objects: { kind: Job, name: migrate }, noReturn: true }
   - { name: application, objects: { kind: Deployment } }
 # A restore must fit into this time.
-health: { holdFor: 30s, deadline: 2h }
+health: { deadline: 2h }

@@ -24,6 +24,16 @@ export function differences(
   return before === after ? [] : [{ path, before, after }];
 }
 
+/** Returns the value at a path of keys and indexes, or undefined if there is none. */
+export function valueAt(top: Json | undefined, path: readonly PropertyKey[]): Json | undefined {
+  let value = top;
+  for (const key of path) {
+    if (typeof value !== "object" || value === null) return undefined;
+    value = ownValue(value as JsonObject, String(key));
+  }
+  return value;
+}
+
 function ownValue(object: JsonObject, key: string): Json | undefined {
   return Object.hasOwn(object, key) ? object[key] : undefined;
 }

@@ -15,13 +15,13 @@ export function readYaml<T>(text: string, file: string, schema: z.ZodMiniType<T>
 
 /**
  * Works like `readYaml`, and also returns a function that locates a part of the value in the file,
- * as `file:line /json/pointer`.
+ * as `file:line /json/pointer`. `written` is the value without the defaults of the schema.
  */
 export function readYamlWithLines<T>(
   text: string,
   file: string,
   schema: z.ZodMiniType<T>,
-): { value: T; where(pointer: string): string } {
+): { value: T; written: unknown; where(pointer: string): string } {
   const [document, second] = readYamlDocuments(text, file);
   if (document === undefined) throw new AppError("malformed", "the file is empty", { where: file });
   if (second !== undefined) {
@@ -32,7 +32,8 @@ export function readYamlWithLines<T>(
   }
   const result = schema.safeParse(document.value, { reportInput: true });
   if (result.success) {
-    return { value: result.data, where: (pointer) => `${file}:${document.lineOf(pointer)} ${pointer}` };
+    const where = (pointer: string): string => `${file}:${document.lineOf(pointer)} ${pointer}`;
+    return { value: result.data, written: document.value, where };
   }
   const issues = validationIssues(result.error.issues).toSorted(
     (a, b) => document.lineOf(a.path) - document.lineOf(b.path),

@@ -127,7 +127,6 @@ describe("init", () => {
       "bundles/pos/manifests/hello.yaml",
       "bundles/pos/bundle.yaml",
     ]);
-    expect(await readFile(join(fleet.folder, "bundles/pos/bundle.yaml"), "utf8")).toContain("holdFor: 2m");
     fleet.commit("a new bundle");
     expect(await fleet.skerry("bundle", "build", "bundles/pos")).toMatchObject({ code: 0, err: [] });
     expect((await fleet.skerry("bundle", "init", "pos")).code).toBe(2);
@@ -167,7 +166,7 @@ describe("init", () => {
     fleet.git("rm", "-r", "--quiet", "bundles/pos");
     await fleet.skerry("bundle", "init", "pos");
     const text = await readFile(join(fleet.folder, "bundles/pos/bundle.yaml"), "utf8");
-    const keys = text.replaceAll(/^# (?=(?:variables|checks|requires|floor|plainSecrets|overlays):| {2})/gm, "");
+    const keys = text.replaceAll(/^# (?=(?:variables|checks|requires|health|plainSecrets|overlays):| {2})/gm, "");
     await fleet.write("bundles/pos/bundle.yaml", keys);
     await fleet.write(
       "bundles/pos/overlays/north.yaml",

@@ -24,7 +24,7 @@ examples:
         - { name: database, objects: { namespace: shop, name: db } }
         - { name: migrate, objects: { kind: Job }, noReturn: true }
       health:
-        holdFor: 30s
+        holdFor: 2m
         deadline: 10m
         rules: [{ apiVersion: example.com/v1, kind: Till, cel: "object.status.phase == 'Open'" }]
         checks:
@@ -54,7 +54,7 @@ examples:
           - { kind: Deployment, paths: [/spec/template/spec/containers/0/image], only: digest }
       requires: [{ bundle: base, atLeast: 2.1.0 }]
       movesTo: till
-      restartOnChange: true
+      restartOnChange: false
       rerunOnSecretChange: { make-user: true, migrate: false }
       recreate: [{ kind: Deployment, namespace: shop }]
       prune: { share: 30%, allow: [{ kind: PersistentVolumeClaim, name: old }] }
@@ -167,7 +167,7 @@ keys:
   requires[].atLeast: The lowest version of that bundle.
   movesTo: "The bundle to which all objects [move](../operate/reorganize.md#rename-a-bundle). The build gives each object the annotation `skerry.dev/moves-to`, unless it has one."
   rerunOnSecretChange: "By the name of a Job: whether it [runs again](../bundles/phases.md#a-job-that-reads-a-password) when a secret variable that it reads gets a new value. Default: `true` for a hook of a chart, unless its phase has `noReturn`."
-  restartOnChange: "If `true`, Pods [restart](../bundles/health.md#a-changed-configuration) when an update changes a ConfigMap or Secret that they read. Default: `true` with `secretVariables`, else `false`."
+  restartOnChange: "If `true`, Pods [restart](../bundles/health.md#a-changed-configuration) when an update changes a ConfigMap or Secret that they read."
   recreate: Objects that a site may delete and create again if the API server refuses to change a field.
   prune.share: The largest share of the bundle's objects that one version may delete.
   prune.allow: Namespaces, volumes, volume claims and CRDs that may be deleted. All others of these kinds stay.
@@ -211,7 +211,7 @@ keys:
     A regular expression that the whole text must match, from `^` to `$`, at most 200 characters.
   variables.NAME.settable: >-
     `hub`: rollouts may set the value. A text then needs `enum` or `pattern`.
-  health.holdFor: How long all objects must stay healthy before the site commits to the version.
+  health.holdFor: How long all objects must stay healthy before the site commits to the version. The default is at most a third of `deadline`.
   health.deadline: A site that is not healthy after this time rolls back.
   health.rules[].apiVersion: The API version of the kind that the rule is for.
   health.rules[].kind: The kind. At most one rule for a kind, and 64 rules.

@@ -80,7 +80,7 @@ codes:
       cure: Run `git pull`. If somebody has reverted or deleted the file, restore it with the line in the message.
   floor:
     - cause: The version is below the lowest one that the site may roll back to (`floor`).
-      cure: "Release the old content as a new version. With `floor: 30d` in `bundle.yaml`, later versions can be reverted further."
+      cure: Release the old content as a new version.
     - cause: The epoch of the version is below that of its delegation.
       cure: Build, sign and publish the content as a new version.
     - cause: The site has completed a phase with `noReturn` of a higher version.

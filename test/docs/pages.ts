@@ -80,6 +80,7 @@ export const PAGES: readonly Page[] = [
     defaults: {
       ...smallestBundle.policy,
       floor: smallestBundle.floor,
+      restartOnChange: smallestBundle.restartOnChange,
       hold: { atMost: `${maxHoldMs({}) / 3_600_000}h` },
     },
     signed: { file: "bundle.json", schema: bundleManifest },

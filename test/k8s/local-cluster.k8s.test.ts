@@ -37,7 +37,7 @@ ${/^skerry-agent run .*/m.exec(UNTIL_IT_RUNS)?.[0]}
 ${block("kubectl")}
 eventually ready 1
 sed -i 's/replicaCount: 1/replicaCount: 2/' bundles/web/values.yaml
-sed -i 's/holdFor: 30s/holdFor: 1s/' bundles/web/bundle.yaml
+echo 'health: { holdFor: 1s }' >> bundles/web/bundle.yaml
 ${block("skerry bundle render")}
 ready 2
 ${block("skerry revert")}

@@ -99,17 +99,12 @@ async function tryValues(trial: ChartTrial, values: Values): Promise<Finding | n
     const fix = "if no site may have this value, limit the variable by enum, pattern, min or max";
     return { error: new AppError("variable", message, { where: error.where, fix }), isWarning: true };
   }
-  const all = wrongFields(trial, rendered, withMarkers);
-  const wrong = all.find((field) => !isChecksum(field));
-  if (wrong !== undefined) {
-    const [expected, actual] = formatPair([wrong.after, wrong.before]);
-    const message = `the chart computes with ${names} before a site sets the value: with ${settings} it gives ${expected}, but the site would get ${actual}`;
-    return { error: new AppError("variable", message, { where: wrong.where, fix: FIX }), isWarning: false };
-  }
-  if (all[0] === undefined) return null;
-  const message = `this checksum does not change with ${names}, so it restarts no Pod for a new value`;
-  const fix = "with `restartOnChange: true` in bundle.yaml, they restart without it";
-  return { error: new AppError("variable", message, { where: all[0].where, fix }), isWarning: true };
+  // A checksum is there to restart Pods for a new value, which a site does by itself.
+  const wrong = wrongFields(trial, rendered, withMarkers).find((field) => !isChecksum(field));
+  if (wrong === undefined) return null;
+  const [expected, actual] = formatPair([wrong.after, wrong.before]);
+  const message = `the chart computes with ${names} before a site sets the value: with ${settings} it gives ${expected}, but the site would get ${actual}`;
+  return { error: new AppError("variable", message, { where: wrong.where, fix: FIX }), isWarning: false };
 }
 
 /**

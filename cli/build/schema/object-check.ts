@@ -1,7 +1,8 @@
 import type { Delegation } from "../../../shared/documents/root.ts";
 import { parseJsonPointer } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { formatRef, groupKindOf, type Json, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { valueAt } from "../../../shared/kubernetes/json-differences.ts";
+import { formatRef, groupKindOf, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { ExtraCheck } from "../../../shared/render/render-for-build.ts";
 import { variablesIn } from "../../../shared/render/secret-variables.ts";
 import type { Validator } from "./validator.ts";
@@ -14,7 +15,8 @@ export function schemaCheck(validator: Validator, { kinds }: Delegation): { chec
   const check: ExtraCheck = function* ({ path: file, file: source, object }, guessed) {
     for (const { path, what, fix, ofValue, isWarning } of validator.check(object)) {
       // The value of this variable is only a sample. Sites have other values.
-      if (ofValue === true && variablesIn(valueAt(source, path) ?? null, [...guessed]).length > 0) continue;
+      const value = valueAt(source, parseJsonPointer(path)) ?? null;
+      if (ofValue === true && variablesIn(value, [...guessed]).length > 0) continue;
       // The check of the delegation has already reported the missing namespace of other kinds.
       if (path === "/metadata" && !kinds.includes(groupKindOf(object))) continue;
       const where = `files/${file} ${formatRef(refOf(object))} ${path}`;
@@ -24,12 +26,4 @@ export function schemaCheck(validator: Validator, { kinds }: Delegation): { chec
     }
   };
   return { check, warnings };
-}
-
-function valueAt(object: Json, path: string): Json | undefined {
-  let at: Json | undefined = object;
-  for (const key of parseJsonPointer(path)) {
-    at = typeof at === "object" && at !== null ? (at as { [key: string]: Json })[key] : undefined;
-  }
-  return at;
 }

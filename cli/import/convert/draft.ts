@@ -179,8 +179,6 @@ export function draftOf(old: OldRepository, { members, phases, isEverywhere, kep
     clusterScoped: clusterScopedKinds(all),
     overlays: [...ofValues, ...patched.map(({ sites, file }) => ({ sites, patch: file }))],
     phases,
-    restartOnChange: true,
-    floor: old.fleet.withoutFloor.has(bundle) ? undefined : "30d",
   };
   return {
     name: bundle,

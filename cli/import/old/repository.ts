@@ -30,8 +30,6 @@ export interface Built {
 export interface FleetLayout {
   /** These bundles are from an import before 0.11.0, which knew no bases and no environments. */
   flat: ReadonlySet<string>;
-  /** These bundles exist without the setting `floor`, and another import does not add it. */
-  withoutFloor: ReadonlySet<string>;
   /** Maps the names of the rollout files to their bundles. */
   rollouts: ReadonlyMap<string, string>;
   /** Names the old repository in the record of the bases. */

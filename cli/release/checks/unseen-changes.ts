@@ -12,7 +12,7 @@ import { type Content, contentPairs } from "../site-content.ts";
 /** These kinds create new Pods at each run, and so see new configuration. */
 const RUN_AGAIN: ReadonlySet<string> = new Set(["Job", "CronJob"]);
 
-/** Warns about workloads whose Pods keep running with configuration that `after` has changed. */
+/** Warns about Pods that no site can restart, and whose configuration `after` has changed. */
 export function unseenChanges(before: BundleVersion, after: BundleVersion): string[] {
   const warnings = contentPairs(before, after).flatMap(([old, next]) =>
     [...next.objects.values()].flatMap((workload) => warningsOf(workload, old, next)),
@@ -25,18 +25,12 @@ function warningsOf(workload: KubeObject, old: Content, next: Content): string[]
   const former = old.objects.get(name);
   const annotation = restartAnnotationOf(workload);
   if (former === undefined || annotation === "false" || RUN_AGAIN.has(workload.kind)) return [];
-  const spec = objectAt(workload, "spec");
-  const canRestart = isRestartable(refOf(workload)) && objectAt(spec, "updateStrategy")["type"] !== "OnDelete";
-  const hasNewPods =
-    canRestart &&
-    old.textOf(objectAt(objectAt(former, "spec"), "template")) !== next.textOf(objectAt(spec, "template"));
+  const strategy = objectAt(objectAt(workload, "spec"), "updateStrategy");
+  if (isRestartable(refOf(workload)) && strategy["type"] !== "OnDelete") return [];
   return configReadsOf(workload).flatMap((read) => {
     const config = `${read.ref.kind} ${read.ref.name}`;
     if (!next.objects.has(formatRef(read.ref)) || dataOf(read, old) === dataOf(read, next)) return [];
-    if (hasNewPods || (canRestart && annotation === "true")) return [];
-    const fix = canRestart
-      ? "add the line `restartOnChange: true` to bundle.yaml"
-      : "a site cannot restart its Pods, so give the new content a new name";
+    const fix = "a site cannot restart its Pods, so give the new content a new name";
     return [`${name} will not see the change of ${config}, and no wave tests it: ${fix}`];
   });
 }

@@ -10,12 +10,13 @@ import { isDraftOf } from "../../checkout/draft.ts";
 import { signaturesPath } from "../../checkout/half-signed.ts";
 import { type SigningRule, signersOf } from "../../checkout/own-keys.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
+import { readHistory } from "../../git/bundle-history.ts";
 import type { Repository } from "../../git/repository.ts";
 import { gitTextOrNull } from "../../git/run-git.ts";
 import { diffContent } from "../../inspect/diff-bundles.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 import { hasSameContent } from "../versions/choose-version.ts";
-import { readSignatures, readWaitingFiles, readWaitingVersion, type WaitingVersion } from "./waiting-version.ts";
+import { readSignatures, readWaitingVersion, type WaitingVersion } from "./waiting-version.ts";
 
 /**
  * Shows how the planned content differs from what others have signed. Throws if the same sources
@@ -23,7 +24,7 @@ import { readSignatures, readWaitingFiles, readWaitingVersion, type WaitingVersi
  */
 export async function compareWithWaiting(
   { context, checkout, keys }: SigningContext,
-  { name, built, before, draft }: ReleasePlan,
+  { name, built, draft }: ReleasePlan,
   rule: SigningRule,
 ): Promise<void> {
   const { folder } = checkout.repository;
@@ -31,10 +32,9 @@ export async function compareWithWaiting(
   if (waiting === null || hasSameContent(built.manifest, waiting.manifest, { ignoresPosition: true })) return;
   const { manifest, signers } = waiting;
   const who = signers.join(" and ");
-  const files = await readWaitingFiles(folder, manifest, before === null ? [built] : [built, before]);
   context.print(
     `this build differs from the ${name}@${manifest.version} that ${who} signed:`,
-    diffContent({ manifest, files }, built).map((line) => `  ${line}`),
+    diffContent(waiting, built).map((line) => `  ${line}`),
   );
   const own = await keys.namesFor(rule);
   if (signers.every((signer) => own.includes(signer))) return;
@@ -57,17 +57,20 @@ export async function buildToSign(
   build: (at: Repository) => Promise<BuiltBundle>,
 ): Promise<BuiltBundle> {
   const built = await build(repository);
-  // A floor such as `30d` depends on the date of the commit, so it is compared only further down.
-  if (waiting === null || !hasSameContent(built.manifest, waiting.manifest, { ignoresPosition: true })) return built;
+  if (waiting === null) return built;
+  const { versions } = await readHistory(repository, built.manifest.name);
+  const newest = versions.find(({ digest }) => digest === built.manifest.prev)?.manifest;
   const { commit } = waiting.manifest.source;
-  if (commit === repository.commit) return asSameVersion(built, waiting.manifest) ?? built;
+  if (commit === repository.commit) return asSameVersion(built, waiting, newest) ?? built;
   // A later commit may have changed only a comment. The manifest names the earlier commit, so that
   // commit must be in this history, and must give the same content.
   const { folder } = repository;
   if ((await gitTextOrNull(folder, ["merge-base", "--is-ancestor", commit, "HEAD"])) === null) return built;
   const time = await gitTextOrNull(folder, ["-c", "log.showSignature=false", "show", "-s", "--format=%ct", commit]);
   const earlier = await build({ ...repository, commit, committedAt: Number(time) }).catch(() => null);
-  return (earlier && asSameVersion(earlier, waiting.manifest)) ?? built;
+  // A floor such as `30d` depends on the date of the commit, so it is compared only further down.
+  if (earlier === null || !hasSameContent(built.manifest, earlier.manifest, { ignoresPosition: true })) return built;
+  return asSameVersion(earlier, waiting, newest) ?? built;
 }
 
 /** Returns the stored signatures that are valid for the build, and a warning for each other one. */

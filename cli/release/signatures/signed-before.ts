@@ -4,11 +4,12 @@ import { delegationFor } from "../../../shared/documents/root.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import type { BuiltBundle } from "../../build/build-bundle.ts";
 import { asSameVersion } from "../../build/same-version.ts";
-import { stagedManifest } from "../../build/staged-bundle.ts";
+import { readStagedBundle, stagedManifest } from "../../build/staged-bundle.ts";
 import { signersOf } from "../../checkout/own-keys.ts";
 import type { CliContext } from "../../context.ts";
 import { readSignedHistory } from "../../git/bundle-history.ts";
 import type { Repository } from "../../git/repository.ts";
+import { findVersion } from "../../inspect/versions.ts";
 import { readSignedDocument } from "../../sign/signed-files.ts";
 import { parseManifest } from "./waiting-version.ts";
 
@@ -30,11 +31,14 @@ export async function asSignedBefore(
   const { signed } = await readSignedHistory(repository, name, chain);
   const staged = await readSignedDocument(stagedManifest(repository.folder, name, version));
   const signers = staged === null ? [] : signersOf(staged, rule);
-  const manifests = [
-    ...signed.versions.map(({ manifest }) => manifest),
-    staged !== null && signers.length > 0 ? parseManifest(staged.body) : undefined,
-  ];
-  const result = manifests.map((manifest) => manifest && asSameVersion(built, manifest)).find(Boolean) ?? built;
+  let result: BuiltBundle | null = null;
+  if (signed.versions.some(({ manifest }) => manifest.version === version))
+    result = asSameVersion(built, await findVersion(repository, name, version));
+  if (result === null && staged !== null && signers.length > 0 && parseManifest(staged.body) !== undefined) {
+    const content = await readStagedBundle(repository.folder, name, version);
+    result = asSameVersion(built, content, signed.versions[0]?.manifest);
+  }
+  result ??= built;
   const kept = [result, ...signed.versions].map(({ digest }) => digest);
   if (staged !== null && signers.length > 0 && !kept.includes(sha256Hex(staged.body))) {
     const lost = `this build replaces another ${name}@${version} in .skerry/, so ${signers.join(" and ")} must sign again`;

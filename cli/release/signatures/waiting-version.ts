@@ -1,7 +1,7 @@
 /**
  * A version that needs more signatures waits in `signatures/<bundle>/` on `main`. The folder has
  * the signatures, the manifest that they cover, and each new file under the name of its hash. The
- * next signer builds the version again, and uses the stored files only to show what differs.
+ * next signer builds the version again, and compares the stored files with that build.
  */
 
 import { rm } from "node:fs/promises";
@@ -16,14 +16,15 @@ import { shellLine } from "../../../shared/shell-line.ts";
 import type { BuiltBundle } from "../../build/build-bundle.ts";
 import { signaturesPath } from "../../checkout/half-signed.ts";
 import { type SigningRule, signersOf } from "../../checkout/own-keys.ts";
-import { filesAt, type Repository } from "../../git/repository.ts";
+import { readHistory } from "../../git/bundle-history.ts";
+import { filesAt, findBlobs, openRepository, type Repository } from "../../git/repository.ts";
 import type { BundleVersion } from "../../inspect/diff-bundles.ts";
 import { readTextOrEmpty, writeJournaled } from "../../sign/signed-files.ts";
 
 const MANIFEST = "bundle.json";
 
-export interface WaitingVersion {
-  manifest: BundleManifest;
+/** A file that is neither stored nor published is missing from `files`. */
+export interface WaitingVersion extends BundleVersion {
   /** Names the keys that have signed. The list is never empty. */
   signers: string[];
 }
@@ -54,7 +55,8 @@ export async function readWaitingVersion(
   const body = Buffer.from(await readStored(repository, bundle, MANIFEST));
   const signers = signersOf({ body, signatures: await readSignatures(repository, bundle) }, rule);
   const manifest = signers.length === 0 ? undefined : parseManifest(body);
-  return manifest?.name === bundle ? { manifest, signers } : null;
+  if (manifest?.name !== bundle) return null;
+  return { manifest, signers, files: await readWaitingFiles(repository, manifest) };
 }
 
 /** Returns undefined unless the bytes are a manifest in the form that this release writes. */
@@ -68,16 +70,19 @@ export function parseManifest(body: Uint8Array): BundleManifest | undefined {
   }
 }
 
-/** Returns the files of a waiting version that are stored, or that one of `others` has too. */
-export async function readWaitingFiles(
-  repository: string,
-  manifest: BundleManifest,
-  others: readonly BundleVersion[],
-): Promise<BundleVersion["files"]> {
-  const known = new Map(others.flatMap(({ files }) => files.map(({ bytes }) => [sha256Hex(bytes), bytes] as const)));
+/** The folder lacks the files that a published version has too. */
+async function readWaitingFiles(repository: string, manifest: BundleManifest): Promise<BundleVersion["files"]> {
+  const { versions } = await readHistory(await openRepository(repository), manifest.name);
+  const blobs = new Map(
+    versions.flatMap(({ commit, manifest: { files } }) =>
+      files.map(({ path, sha256 }) => [sha256, `${commit}:files/${path}`] as const),
+    ),
+  );
   const files: { path: string; bytes: Uint8Array }[] = [];
   for (const { path, sha256 } of manifest.files) {
-    const bytes = known.get(sha256) ?? Buffer.from(await readStored(repository, manifest.name, sha256));
+    const blob = blobs.get(sha256);
+    const [known] = blob === undefined ? [] : await findBlobs(repository, [blob]);
+    const bytes = known ?? Buffer.from(await readStored(repository, manifest.name, sha256));
     if (sha256Hex(bytes) === sha256) files.push({ path, bytes });
   }
   return files;

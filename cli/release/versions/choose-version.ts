@@ -8,6 +8,12 @@ const PROVENANCE = ["version", "seq", "prev", "createdAt", "source"];
 /** These fields depend on the version's position in the history. */
 const POSITION = ["floor", "from"];
 
+/** Holds the build of a folder, and the versions that were built otherwise from its sources. */
+export interface FolderContent {
+  built: { manifest: BundleManifest };
+  sameSources: ReadonlyMap<string, unknown>;
+}
+
 export interface KnownVersions {
   /** Lists the version names that are published or reserved, newest first. */
   taken: readonly string[];
@@ -20,14 +26,15 @@ export interface KnownVersions {
 /**
  * Chooses the version for a build. This is the version that a person named, or else a published
  * version with the same content, or else the next version. Each folder counts on from its own last
- * version, which is that of `built`, so that a hotfix stays below the next release. `wanted` is the
- * value of `--version`.
+ * version, which is that of its build, so that a hotfix stays below the next release. `wanted` is
+ * the value of `--version`.
  */
-export function chooseVersion(built: BundleManifest, known: KnownVersions, wanted?: string): string {
+export function chooseVersion(folder: FolderContent, known: KnownVersions, wanted?: string): string {
+  const built = folder.built.manifest;
   const { taken, reusable, deployed = [] } = known;
   const named = wanted ?? built.version;
   if (!taken.includes(named)) return named;
-  const same = reusable.find((other) => (wanted ?? other.version) === other.version && hasSameContent(built, other));
+  const same = reusable.find((other) => (wanted ?? other.version) === other.version && hasContentOf(folder, other));
   if (same !== undefined) return same.version;
   if (wanted !== undefined) {
     throw new AppError("equivocation", `${built.name}@${wanted} is already published with other content`, {
@@ -44,6 +51,12 @@ export function nextVersion(taken: readonly string[], deployed: readonly string[
   for (const other of deployed) if (taken.includes(other) && isHigherVersion(other, next)) next = other;
   while (taken.includes(next)) next = raiseLastNumber(next);
   return next;
+}
+
+/** Returns true if a published version has a folder's content, whichever `skerry` has built it. */
+export function hasContentOf({ built, sameSources }: FolderContent, version: BundleManifest): boolean {
+  if (hasSameContent(built.manifest, version)) return true;
+  return sameSources.has(version.version) && version.epoch === built.manifest.epoch;
 }
 
 /** The position in the history counts only between versions of the same name. */

@@ -9,7 +9,7 @@ import { type BundleVersion, changesBetween } from "../../inspect/diff-bundles.t
 import type { VersionContent } from "../../inspect/versions.ts";
 import { findVersion } from "../../inspect/versions.ts";
 import type { ReleasePlan } from "../plan-release.ts";
-import { hasSameContent } from "./choose-version.ts";
+import { hasContentOf } from "./choose-version.ts";
 
 /**
  * Warns if a release brings back what people have taken back, by a rollout file or at the hub. It
@@ -19,7 +19,7 @@ export async function revertedContentWarnings(
   { context, checkout }: SigningContext,
   plan: ReleasePlan,
 ): Promise<string[]> {
-  const { name, version, built, history } = plan;
+  const { name, version, history } = plan;
   const { repository } = checkout;
   const manifests = new Map(history.versions.map(({ manifest }) => [manifest.version, manifest]));
   const warnings = new Set<string>();
@@ -33,9 +33,7 @@ export async function revertedContentWarnings(
       (each, index) => isHigherVersion(each, named[index - 1] ?? "") && named.indexOf(each) === index,
     );
     if (await isStopped(context, rollout.name)) reverted.unshift(present);
-    const same = reverted
-      .flatMap((each) => manifests.get(each) ?? [])
-      .find((each) => hasSameContent(built.manifest, each));
+    const same = reverted.flatMap((each) => manifests.get(each) ?? []).find((each) => hasContentOf(plan, each));
     if (same !== undefined) warnings.add(`${name} ${version} has the content of ${same.version}, which was reverted`);
     // Only the next version after a rollback is compared field by field.
     const [last] = reverted;

@@ -26,7 +26,7 @@ scope: [{ sites: {} }]
 rollouts: [pos]
 variables: { MODE: { default: m, settable: hub, pattern: "^[a-z0-9]+$" }, TEXT: { default: a }, TOWN: { label: town, default: a }, TAX: { default: t${of("default")} } }
 overlays: [{ sites: { id: s-${1 + of("sites of an overlay")} }, patch: patch.yaml }]
-${one("setting", "", "health: { holdFor: 1m }", "restartOnChange: true", "drift: { mode: report }")}
+${one("setting", "", "health: { holdFor: 1m }", "restartOnChange: false", "drift: { mode: report }")}
 `,
     "bundles/pos/kustomization.yaml": `namespace: shop
 resources: [till.yaml, ../../common]

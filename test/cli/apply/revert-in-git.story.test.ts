@@ -28,7 +28,7 @@ test("the command takes two versions out of main, of which one has changed only 
     dish("soup")(clone);
     clone.write("common/kustomization.yaml", "namespace: shop\nresources: [menu.yaml]\n");
     clone.write("bundles/pos/kustomization.yaml", "resources: [manifests/till.yaml, ../../common]\n");
-    clone.edit(SOURCE, /content:.*/, "content: { kustomize: . }\nfloor: 30d");
+    clone.edit(SOURCE, /content:.*/, "content: { kustomize: . }");
   });
   const good = made.host.origin.git("rev-parse", "main");
   await made.ship(dish("salad"));

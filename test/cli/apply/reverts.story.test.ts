@@ -66,7 +66,7 @@ test("a revert rolls back although a site's values have changed, and names that 
 test("the revert of an older change names no version that has the change or is below the floor", async () => {
   const { host, ship } = await team();
   const bad = await ship(replicas(3));
-  await ship(greeting("later"));
+  await ship((clone) => [greeting("later")(clone), clone.edit(SOURCE, /$/, "floor: previous\n")]);
   const { text } = await host.check(host.revert(bad.commit));
   expect(text).toMatch(/^Plan.*without a rollback.*\n\nno rollback: .*3 sites, at once.*lane: emergency/);
   expect(text).not.toContain("`version:");
@@ -81,12 +81,12 @@ test("a revert that is merged together with an edit goes forward, and the job wr
   expect(job.read("revert.md")).toMatch(new RegExp(`^<!-- skerry apply ${merge} -->.*no rollback: pos`, "s"));
 });
 
-test("a second revert goes forward, because the first bad version has raised the floor", async () => {
+test("a second revert is a rollback too", async () => {
   const { host, ship, versionIn } = await team();
   const [first, second] = [await ship(replicas(3)), await ship(greeting("bad"))];
   await ship(host.revert(second.commit));
-  expect((await ship(host.revert(first.commit))).text).toContain("1.4.2 is below the floor");
-  expect(versionIn()).toBe("1.4.5");
+  await ship(host.revert(first.commit));
+  expect(versionIn()).toBe("1.4.2");
 });
 
 test.each(["staging", "staging, pos"])(

@@ -46,6 +46,8 @@ describe("keys of bundle.yaml", () => {
     ["floor", "floor: this", [1, 2]],
     ["epoch", "epoch: 4", 4],
     ["health", "health: { holdFor: 1m }", { holdFor: "1m", deadline: "10m" }],
+    ["health", "health: { deadline: 2h }", { holdFor: "30s", deadline: "2h" }],
+    ["health", "health: { deadline: 30s }", { holdFor: "10s", deadline: "30s" }],
     ["prune", "prune: { share: 30% }", { share: "30%" }],
   ])("%s: %s", async (key, line, wanted) => {
     const { err, manifest } = await build(`${line}\n`);

@@ -73,7 +73,6 @@ describe("a variable in the values of a chart", () => {
     expect([code, err]).toEqual([
       0,
       [
-        expect.stringMatching(/^warning: .*checksum~1config: this checksum does not change with \$\{STORE\}/),
         expect.stringMatching(/^warning: .*with TILLS=0 it gives "1", but the site would get .*`min: 1`$/),
         expect.stringMatching(/^warning: .*\/variables\/ZONE: .* the chart puts it into no object/),
       ],

@@ -21,7 +21,7 @@ test("the manifest has the rules and the default times", async () => {
   const { code, err } = await build(JSON.stringify(rule));
   expect([code, err]).toEqual([0, []]);
   const manifest = JSON.parse(await readFile(`${fleet.folder}/.skerry/pos/1.4.2/bundle.json`, "utf8"));
-  expect(manifest.health).toEqual({ holdFor: "10s", deadline: "10m", rules: [rule] });
+  expect(manifest.health).toEqual({ holdFor: "30s", deadline: "10m", rules: [rule] });
 });
 
 const GOOD = "{ apiVersion: apps/v1, kind: Deployment, cel: 'true' }";

@@ -162,7 +162,7 @@ describe("bundle publish", () => {
 
   test("restarts the branch after 100 versions @long", async () => {
     await publish100Versions();
-    await release("1.5.0");
+    await release("1.5.0", "floor: previous\n");
     expect((await publish("1.5.0")).err).toEqual([]);
     const log = execFileSync("git", ["-C", fleet.origin, "log", "--format=%s", "bundles/pos"]).toString();
     expect(log.trim().split("\n")).toEqual(["1.5.0", "1.4.2-100", "1.4.2-99", "1.4.2-98"]);

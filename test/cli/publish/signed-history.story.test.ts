@@ -43,5 +43,5 @@ test("a new version follows the last one with valid signatures", async () => {
   await commit("1.6.0");
   await buildAndSign(fleet, "1.6.0");
   expect((await publish("1.6.0")).code).toBe(0);
-  expect(JSON.parse(shown("bundles/pos:bundle.json"))).toMatchObject({ seq: 3, floor: [1, 2] });
+  expect(JSON.parse(shown("bundles/pos:bundle.json"))).toMatchObject({ seq: 3, floor: [1, 1] });
 });

@@ -38,6 +38,7 @@ test("the newest of more tags than one batch holds is found", () => {
 
 const manifest = (version: string, content: string, floor = 1) =>
   ({ name: "pos", version, images: [content], floor: [1, floor] }) as unknown as BundleManifest;
+const folderOf = (built: BundleManifest) => ({ built: { manifest: built }, sameSources: new Map() });
 
 test.each([
   [["1.4.9"], "1.4.10"],
@@ -47,13 +48,13 @@ test.each([
   [["1.0.0-rc.1+b7"], "1.0.0-rc.2"],
   [["spring"], "spring.1"],
 ])("new content after %j is %s", (taken, next) => {
-  expect(chooseVersion(manifest(taken[0] ?? "", "new"), { taken, reusable: [] })).toBe(next);
+  expect(chooseVersion(folderOf(manifest(taken[0] ?? "", "new")), { taken, reusable: [] })).toBe(next);
 });
 
 test("the same content keeps its version, unless a person asks for another version or floor", () => {
   const known = { taken: ["1.1", "1.0"], reusable: [manifest("1.0", "a"), manifest("1.1", "b", 2)] };
   const built = [manifest("1.1", "a"), manifest("1.0", "b"), manifest("2.0", "b"), manifest("1.1", "b", 3)];
-  expect(built.map((each) => chooseVersion(each, known))).toEqual(["1.0", "1.1", "2.0", "1.2"]);
+  expect(built.map((each) => chooseVersion(folderOf(each), known))).toEqual(["1.0", "1.1", "2.0", "1.2"]);
 });
 
 test("a version is written as text, and nothing else changes", () => {

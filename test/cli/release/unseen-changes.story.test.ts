@@ -1,3 +1,5 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { openRepository } from "../../../cli/git/repository.ts";
 import { findVersion } from "../../../cli/inspect/versions.ts";
@@ -5,7 +7,6 @@ import { BUNDLE_YAML } from "../fleet-fixture.ts";
 import { ADA, type ReleaseFleet, releaseFleet } from "./release-fleet.ts";
 
 const IMAGE = `registry.example.com/till:1.0.0@sha256:${"9".repeat(64)}`;
-const FIX = "and no wave tests it: add the line `restartOnChange: true` to bundle.yaml";
 const ALL = "envFrom: [{ configMapRef: { name: prices } }]";
 
 const workload = (name: string, reads: string, { kind = "Deployment", metadata = "", spec = "" } = {}) => `---
@@ -38,48 +39,52 @@ async function warningsOf(fleet: ReleaseFleet, objects: string, lines = ""): Pro
     .map((line) => line.replace("warning: apps/v1 ", ""));
 }
 
-test("a release names the workloads that will not see a changed file, overlay or default", async () => {
+async function restartsOf(fleet: ReleaseFleet, name: string, version: string): Promise<string[]> {
+  const { files } = await findVersion(await openRepository(fleet.folder), name, version);
+  return files
+    .flatMap(({ bytes }) => /restart-on-change":"(\w+)/.exec(String(Buffer.from(bytes)))?.[1] ?? [])
+    .toSorted();
+}
+
+test("workloads restart for a changed ConfigMap, unless they or bundle.yaml decline", async () => {
   const fleet = await releaseFleet();
-  expect(await warningsOf(fleet, prices("tea: a, tax: a") + WORKLOADS)).toEqual([]);
-  const [all, tax] = ["all", "tax"].map(
-    (name) => `Deployment shop/${name} will not see the change of ConfigMap prices, ${FIX}`,
-  );
-  const objects = prices('tea: "${TEA}", tax: a') + WORKLOADS;
-  const variable = (value: string) => `variables: { TEA: { default: ${value}, enum: [a, b] } }\n`;
-  expect(await warningsOf(fleet, objects, variable("a"))).toEqual([all]);
-  expect(await warningsOf(fleet, objects, variable("b"))).toEqual([all]);
-  await fleet.write("bundles/pos/north.yaml", prices("tax: b"));
-  const overlay = "overlays: [{ sites: { region: north }, patch: north.yaml }]\n";
-  expect(await warningsOf(fleet, objects, variable("b") + overlay)).toEqual([all, tax]);
-  expect(await warningsOf(fleet, objects, `${variable("a")}restartOnChange: true\n`)).toEqual([]);
+  await warningsOf(fleet, prices("tea: a, tax: a") + WORKLOADS);
+  expect(await warningsOf(fleet, prices("tea: b, tax: b") + WORKLOADS)).toEqual([]);
+  expect(await restartsOf(fleet, "pos", "1.4.3")).toEqual(["false", "true", "true", "true"]);
+  await warningsOf(fleet, prices("tea: c, tax: b") + WORKLOADS, "restartOnChange: false\n");
+  expect(await restartsOf(fleet, "pos", "1.4.4")).toEqual(["false"]);
 });
 
-test("a bundle with secret variables needs no line", async () => {
-  const fleet = await releaseFleet();
-  const login = 'apiVersion: v1\nkind: Secret\nmetadata: { name: db, namespace: shop }\nstringData: { PW: "${PW}" }\n';
-  const version = (tea: string) => `${login}---\n${prices(`tea: ${tea}`)}${workload("all", ALL)}`;
-  await warningsOf(fleet, version("a"), "secretVariables: [PW]\n");
-  expect(await warningsOf(fleet, version("b"), "secretVariables: [PW]\n")).toEqual([]);
-});
-
-test("it names Pods that no site restarts, and configuration that leaves while it is read @long", async () => {
+test("a release names Pods that no site restarts, and configuration that leaves while it is read @long", async () => {
   const fleet = await releaseFleet();
   const byHand = workload("scale", ALL, { kind: "DaemonSet", spec: "updateStrategy: { type: OnDelete }" });
-  await warningsOf(fleet, prices("tea: a") + byHand, "restartOnChange: true\n");
-  expect(await warningsOf(fleet, prices("tea: b") + byHand, "restartOnChange: true\n")).toEqual([
+  await warningsOf(fleet, prices("tea: a") + byHand);
+  expect(await warningsOf(fleet, prices("tea: b") + byHand)).toEqual([
     expect.stringMatching(/^DaemonSet shop\/scale will not see .* a site cannot restart its Pods/),
   ]);
-  expect(await warningsOf(fleet, byHand, "restartOnChange: true\n")).toEqual([
+  expect(await warningsOf(fleet, byHand)).toEqual([
     expect.stringContaining("shop/scale needs ConfigMap shop/prices, which this version deletes"),
   ]);
 });
 
-test("a new bundle restarts its workloads, and agents of any version take it", async () => {
+test("a written and a generated bundle.yaml behave alike", async () => {
   const fleet = await releaseFleet();
-  await fleet.write("bundles/menu/all.yaml", (prices("tax: a") + WORKLOADS).replaceAll("shop", "menu"));
-  await fleet.ok("release", "menu", ...ADA);
-  const { manifest, files } = await findVersion(await openRepository(fleet.folder), "menu", "0.1.0");
-  const annotations = files.map(({ bytes }) => /restart-on-change":"(\w+)/.exec(Buffer.from(bytes).toString())?.[1]);
-  expect(annotations.toSorted()).toEqual(["false", "true", "true", undefined]);
-  expect(manifest.minAgent).toBeUndefined();
+  const settingsOf = async (name: string) => {
+    for (const tax of ["a", "b", "c"]) {
+      await fleet.write(
+        `bundles/${name}/manifests/all.yaml`,
+        (prices(`tax: ${tax}`) + WORKLOADS).replaceAll("shop", name),
+      );
+      await fleet.ok("release", name, ...ADA);
+    }
+    const { version, health, floor, drift, prune, hold, recreate } = fleet.newest(name);
+    return { health, floor, drift, prune, hold, recreate, restarts: await restartsOf(fleet, name, version) };
+  };
+  await fleet.write("bundles/written/bundle.yaml", BUNDLE_YAML.replace("name: pos", "name: written"));
+  const written = await settingsOf("written");
+  expect(written).toMatchObject({ health: { holdFor: "30s" }, floor: [1, 1], restarts: ["false", "true", "true"] });
+  expect(await settingsOf("released")).toEqual(written);
+  await fleet.ok("bundle", "init", "begun");
+  await rm(join(fleet.folder, "bundles/begun/manifests/hello.yaml"));
+  expect(await settingsOf("begun")).toEqual(written);
 });

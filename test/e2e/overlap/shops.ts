@@ -47,7 +47,6 @@ version: ${version}
 content: { manifests: manifests }
 scope: [{ sites: {} }]
 health: { holdFor: 1s, deadline: 2m }
-floor: 30d
 secretVariables: [DB_PASSWORD]
 ${hasPrinter ? "variables: { PRINTER: { default: usual } }\n" : ""}`,
     );

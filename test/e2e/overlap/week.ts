@@ -162,7 +162,7 @@ export class Week {
     const view = JSON.parse(await operator.must(`${command} -o json 2>/dev/null`)) as BundleRevertView;
     this.diary.push(`$ ${command}\nbefore: ${JSON.stringify(before)}\n${JSON.stringify(view)}`);
     if (advised !== undefined) expect(view.runs, "the advised revert changes something").not.toEqual([]);
-    // All versions have `floor: 30d`, so every site has its way back.
+    // All versions have the default floor of 30 days, so every site has its way back.
     expect(view.left).toEqual([]);
     await this.#shops.rest();
     for (const [index, site] of stage.sites.entries()) {

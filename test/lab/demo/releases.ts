@@ -7,7 +7,7 @@ import type { Operator } from "./operator.ts";
 import { type Site, type Stage, until } from "./stage.ts";
 import { check, everySiteRuns, expectGreeting, PATIENCE_MS, type Part, runIs } from "./story.ts";
 
-const SETTINGS = "floor: 30d\nvariables: { GREETING: { default: hello } }\n";
+const SETTINGS = "variables: { GREETING: { default: hello } }\n";
 const SECRET = "secretVariables: [DB_PASSWORD]\n";
 const DOOR = `apiVersion: v1
 kind: ConfigMap

@@ -36,7 +36,11 @@ async function release(version: string, schema: number): Promise<void> {
     .replaceAll(/busybox:\S+/g, busybox)
     .replaceAll("restic-backup", "shop")
     .replace("echo 1 >", `echo ${schema} >`);
-  const { name: _, version: __, ...source } = parse(example("bundle.yaml").replace("holdFor: 30s", "holdFor: 2s"));
+  const {
+    name: _,
+    version: __,
+    ...source
+  } = parse(example("bundle.yaml").replace("health: {", "health: { holdFor: 2s,"));
   source.variables.REPOSITORY.default = `rest:http://backup.wan.test:${PORT}/s-1/`;
   await fleet.release("app-notes", version, manifests, { bundle: source });
 }

@@ -1,0 +1,19 @@
+import type { BundleFolder } from "../git/repository.ts";
+import { readBundle } from "./build-bundle.ts";
+import { ErrorList } from "./error-list.ts";
+import { pinImages, readLock } from "./images/lock-file.ts";
+import { readEncryptedFiles } from "./secrets/encrypted-files.ts";
+
+/**
+ * Returns what a folder says, as a value that can be compared. A comment or a README is no content.
+ * Returns null if the folder cannot be read at that commit.
+ */
+export function contentAt(folder: BundleFolder): Promise<object | null> {
+  return new ErrorList().attempt<object | null>(async () => {
+    const { files, overlays, variants = [], source } = await readBundle(folder);
+    const pinned = pinImages([...files, ...(await readEncryptedFiles(folder, source))], await readLock(folder));
+    const { policy, restartOnChange, rerunOnSecretChange, movesTo } = source;
+    const objects = pinned.files.map(({ object }) => object);
+    return { objects, overlays, variants, policy, restartOnChange, rerunOnSecretChange, movesTo };
+  }, null);
+}
