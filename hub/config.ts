@@ -141,7 +141,7 @@ const keys = z.strictObject({
     z.strictObject({
       host: z._default(z.string(), "127.0.0.1"),
       port,
-      /** Agents of version 0.1.0 send no proof, so they cannot connect if a proof is required. */
+      /** A proof is always required. The key is accepted because existing files have it. */
       proof: z.optional(z.literal("required")),
     }),
   ),

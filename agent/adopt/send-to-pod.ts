@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
-import { SINCE } from "../../shared/features.ts";
 import { MIRROR_ENTRIES } from "./unpack-mirror.ts";
 
 /** Any Pod of the Service will do, because both agents have the same volume during an upgrade. */
@@ -50,9 +49,7 @@ export async function adoptInPod(kubeconfig: string, args: readonly string[], fo
   }
   const unknown = /unknown option '(--[a-z-]+)'/.exec(errors)?.[1];
   if (unknown !== undefined) {
-    const [release, task] =
-      unknown === "--stdin" ? [SINCE.folderFromStdin, "receive a folder"] : [SINCE.drives, `use ${unknown}`];
-    throw new AppError("unsupported", `the agent in this cluster is older than ${release}, and cannot ${task}`, {
+    throw new AppError("unsupported", `the agent in this cluster is too old to know the option ${unknown}`, {
       fix: "upgrade it with `skerry-agent install`, or with a new version of the bundle `agent`",
     });
   }

@@ -88,7 +88,7 @@ const PLAN: View = {
       ...("because" in step && { because: step.because }),
       fields: changedPaths(dryRun, formatRef(step.ref)),
     })),
-    // Scripts may read `on` and `words` (release 0.1.0), or `reason` and `message` (0.2.0).
+    // Scripts may read `on` and `words`, or `reason` and `message`.
     waitingOn: [...plan.waiting, ...plan.leftOver].map(({ object, reason, message }) => ({
       object,
       reason,

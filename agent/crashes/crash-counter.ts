@@ -1,6 +1,5 @@
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
-import { SINCE } from "../../shared/features.ts";
 import { type CrashReason, describeCrash, type ReportedCrashes } from "../../shared/messages/crashes.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import type { AgentStore, BundleState } from "../store/store.ts";
@@ -170,19 +169,18 @@ export class CrashCounter {
       // A bundle keeps only one log, whatever the kind of the crash.
       if (log !== null) this.histories.own.set(bundle, withLog(this.historyOf("own", bundle), log));
       crashes.set(crash.reason, (crashes.get(crash.reason) ?? 0) + times);
-      if (isFirstOfHour) this.recordEvent(bundle, series, crash);
+      if (isFirstOfHour) this.recordEvent(bundle, crash);
     }
     this.waiting = [];
   }
 
-  private recordEvent(bundle: string, series: Series, crash: Crash): void {
+  private recordEvent(bundle: string, crash: Crash): void {
     const { store, clock, log } = this.deps;
     const details = { bundle, object: crash.workload.slice(0, 400), words: describeCrash(crash) };
     log.warn(details, "crashed");
     try {
       const at = formatTimestamp(clock.now());
-      const audience = series === "further" && { firstHub: SINCE.furtherCrashes };
-      store.addEvents([{ at, kind: "crashed", digest: shortenDigest(crash.digest), ...details, ...audience }]);
+      store.addEvents([{ at, kind: "crashed", digest: shortenDigest(crash.digest), ...details }]);
     } catch (error) {
       log.error({ words: formatError(error) }, "cannot store the event about a crash");
     }

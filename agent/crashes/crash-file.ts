@@ -17,7 +17,7 @@ const storedCrashes = z.object({
   /** The same time on the wall clock in ms, or null if that clock was not synchronised. */
   syncedTime: z.nullable(z.number()),
   bundles: z.record(z.string(), crashHistory),
-  /** The further failures of each bundle. An agent of 0.7.0 ignores this key, and drops it. */
+  /** The further failures of each bundle. */
   further: z.optional(z.record(z.string(), crashHistory)),
 });
 export type StoredCrashes = z.infer<typeof storedCrashes>;

@@ -3,10 +3,9 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError, isRefusal } from "../../shared/errors.ts";
-import { SINCE } from "../../shared/features.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
 import { VISIT_MAX_EVENT_BATCHES, type Visit } from "../../shared/messages/drive.ts";
-import type { NewEvent, SiteEvent } from "../../shared/messages/event.ts";
+import type { NewEvent } from "../../shared/messages/event.ts";
 import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Ack, Ask, TopicKind } from "../../shared/messages/protocol.ts";
 import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
@@ -20,7 +19,6 @@ import { verifyAssignment } from "../../shared/verify/assignment.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { AgentStore } from "../store/store.ts";
 import { Answers, type Operations } from "./answers.ts";
-import { eventForHub, type HubVersion, isEventForHub, reportForHub } from "./for-hub.ts";
 import { buildHello } from "./hello.ts";
 import type { HubSilence } from "./hub-silence.ts";
 import type { Link } from "./link.ts";
@@ -28,8 +26,6 @@ import { openAck, openAsk, openIdentify, openTrust, type Sender, signFrame } fro
 import { isReportDue, type UnnumberedReport } from "./report.ts";
 
 const EVENTS_PER_MESSAGE = 100;
-/** A hub that has not announced its version this long after the hello is taken for an old one. */
-const ANNOUNCE_WITHIN_MS = 60_000;
 const RETRY_MS = 5_000;
 /**
  * Reports and events never reach this number. An ack with a higher number is refused, because it
@@ -95,8 +91,7 @@ export class HubSession {
   /** The number of consecutive resends without an acknowledgement. */
   private resends = 0;
   private isHelloSent = false;
-  private hubVersion: HubVersion = null;
-  private helloAt = 0;
+  private hasHubAnnounced = false;
   private isAcknowledged = false;
   private sending: Promise<void> | null = null;
   private hasNewerReport = false;
@@ -122,7 +117,7 @@ export class HubSession {
   }
 
   tellsNews(): boolean {
-    return this.hubVersion !== null && this.link?.connected === true;
+    return this.hasHubAnnounced && this.link?.connected === true;
   }
 
   setLink(link: Link): void {
@@ -142,8 +137,7 @@ export class HubSession {
   async onConnect(): Promise<void> {
     const { store, sender, boot, agent, trust } = this.deps;
     this.isHelloSent = false;
-    this.hubVersion = null;
-    this.helloAt = this.deps.clock.monotonic();
+    this.hasHubAnnounced = false;
     this.lastReport = null;
     this.lastEvents = null;
     this.resends = 0;
@@ -205,17 +199,15 @@ export class HubSession {
     const sign = (message: Parameters<typeof signFrame>[1]) =>
       Buffer.from(signFrame(sender, message)).toString("base64");
     const facts = this.deps.facts?.() ?? null;
-    const known = reportForHub({ ...report, ...(facts && { facts }) }, SINCE.drives);
-    const events = store
-      .nextEventBatch(VISIT_MAX_EVENT_BATCHES * EVENTS_PER_MESSAGE)
-      .map((event) => eventForHub(event, SINCE.drives));
+    const complete = facts === null ? report : { ...report, facts };
+    const events = store.nextEventBatch(VISIT_MAX_EVENT_BATCHES * EVENTS_PER_MESSAGE);
     const batches = Map.groupBy(events, (_, index) => Math.floor(index / EVENTS_PER_MESSAGE));
     const { root, record } = report;
     const visit: Visit = {
       kind: "Report/v1",
       site: sender.site,
       hello: sign({ kind: "up/hello", body: buildHello(store, { boot, agent, set: null, root, record }) }),
-      report: sign({ kind: "up/report", body: { ...known, number: store.nextReportNumber() } }),
+      report: sign({ kind: "up/report", body: { ...complete, number: store.nextReportNumber() } }),
       events: [...batches.values()].map((batch) => sign({ kind: "up/event", body: { boot, events: batch } })),
     };
     // If the site is connected, its newest report must not be the one on the drive.
@@ -245,7 +237,7 @@ export class HubSession {
       const settings = this.deps.networkSettings?.();
       const network = this.link?.network && { ...this.link.network, ...(settings && { settings }) };
       const complete = { ...report, ...(facts && { facts }), ...(network && { network }) };
-      await this.sendDue(reportForHub(complete, this.hubVersion), everyMs);
+      await this.sendDue(complete, everyMs);
     } catch (error) {
       log.error({ words: formatError(error) }, "cannot send to the hub");
       clock.after(RETRY_MS, onChange);
@@ -267,10 +259,6 @@ export class HubSession {
     const resendsReport = isOverdue(this.lastReport, reportAcked);
     const resendsEvents = isOverdue(this.lastEvents, eventAcked);
     if (resendsReport || resendsEvents) this.resends += 1;
-    // Behind a separate broker, an older hub can take over while the connection stays open. That
-    // hub silently refuses what it does not know. After a new hello, the site learns which version
-    // the hub has.
-    if (resendsReport && this.resends > 1 && reportForHub(report, null) !== report) return await this.onConnect();
     if (resendsReport || isReportDue(report, this.lastReport, now, everyMs)) {
       const number = store.nextReportNumber();
       const { facts, network, ...withoutFacts } = report;
@@ -285,27 +273,11 @@ export class HubSession {
     const awaitsAck = this.lastEvents !== null && this.lastEvents.number > eventAcked && !resendsEvents;
     // After the loss of a disk, only the first ack shows which event numbers are still unused.
     if (awaitsAck || !this.isAcknowledged || !this.link.connected) return;
-    const events = this.nextEvents();
+    const events = store.unconfirmedEvents() === 0 ? [] : store.nextEventBatch(EVENTS_PER_MESSAGE);
     const newest = events.at(-1);
     if (newest === undefined) return;
     this.lastEvents = { number: newest.number, at: clock.monotonic() };
-    const body = { boot, events: events.map((event) => eventForHub(event, this.hubVersion)) };
-    await this.send("up/event", signFrame(sender, { kind: "up/event", body }));
-  }
-
-  /** Returns the oldest events for this hub. Events that only newer hubs get are dropped. */
-  private nextEvents(): SiteEvent[] {
-    const { store, clock } = this.deps;
-    const mayAnnounce = this.hubVersion === null && clock.monotonic() - this.helloAt < ANNOUNCE_WITHIN_MS;
-    while (store.unconfirmedEvents() > 0) {
-      const batch = store.nextEventBatch(EVENTS_PER_MESSAGE);
-      const events = batch.filter((event) => isEventForHub(event, this.hubVersion));
-      // The ack of a later event would also delete one that the hub may still turn out to know.
-      if (mayAnnounce && events.length < batch.length) break;
-      if (events.length > 0) return events;
-      store.dropEvents(Math.max(...batch.map(({ number }) => number)));
-    }
-    return [];
+    await this.send("up/event", signFrame(sender, { kind: "up/event", body: { boot, events } }));
   }
 
   /** Returns the time in ms until the next report or resend is due, or null if none is. */
@@ -383,7 +355,7 @@ export class HubSession {
     if (ask.what === "diagnostics")
       return this.reportRefusal(frame, { code: "unsupported", words: `this version does not support ${ask.what}` });
     if (ask.what === "announce") {
-      this.hubVersion = ask.hub;
+      this.hasHubAnnounced = true;
       // The hub has not announced what was published between the site's last poll and its hello.
       this.deps.onNews();
       return this.deps.onChange();

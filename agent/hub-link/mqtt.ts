@@ -49,8 +49,8 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
 
   function open(on: ConnectionEvents): MqttConnection {
     let wasUp = false;
-    // The number is at least the current time. Agents of 0.2.0 take it from the clock, and a hub
-    // of 0.2.0 compares it across all starts of an agent.
+    // The number is at least the current time, because a newer agent on trial borrows the boot
+    // nonce, and uses numbers that this process does not know.
     number = Math.max(number + 1, options.clock.now());
     const { transport } = search.route;
     const hub = hubs[search.route.hub] ?? "";

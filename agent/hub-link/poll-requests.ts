@@ -113,7 +113,7 @@ async function readAnswer(outgoing: ClientRequest, poll: PollRequest): Promise<B
   const response = await new Promise<IncomingMessage>((resolve, reject) =>
     outgoing.on("error", reject).once("response", resolve),
   );
-  if (response.statusCode !== 200) throw new AppError("unreachable", statusText(response.statusCode, poll.step));
+  if (response.statusCode !== 200) throw new AppError("unreachable", statusText(response.statusCode));
   let body = Buffer.alloc(0);
   for await (const chunk of response) {
     body = Buffer.concat([body, chunk]);
@@ -123,11 +123,9 @@ async function readAnswer(outgoing: ClientRequest, poll: PollRequest): Promise<B
   return body.subarray(HEAD_BYTES);
 }
 
-function statusText(status: number | undefined, step: PollStep): string {
+function statusText(status: number | undefined): string {
   if (status === STREAM_GONE) return "the hub closed the connection";
-  const text = `a plain HTTPS request to the hub is answered with status ${status}`;
-  const mayBeOldHub = step === "open" && (status === 401 || status === 404);
-  return mayBeOldHub ? `no WebSocket gets through, and ${text}; hubs before 0.6.0 need a WebSocket` : text;
+  return `a plain HTTPS request to the hub is answered with status ${status}`;
 }
 
 function foreignAnswer(): AppError {

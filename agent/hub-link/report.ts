@@ -89,8 +89,8 @@ export interface BundleReportInput {
 export type UnnumberedReport = Omit<Report, "number">;
 
 /**
- * Neither time nor other values resolve these reasons. Such versions are also listed in `refused`,
- * which hubs of all versions read.
+ * Neither time nor other values resolve these reasons, so such versions are also listed in
+ * `refused`.
  */
 const FINAL_REASONS: ReadonlySet<BlockReason> = new Set(["scope", "rollback", "no-return", "below-floor", "claimed"]);
 
@@ -174,7 +174,7 @@ export function withProblem(
   return { ...report, problem, ...(!isObserved && { items: withoutHealth(report.items, problem) }) };
 }
 
-export function withoutHealth(items: readonly ReportItem[], problem: AgentProblem): ReportItem[] {
+function withoutHealth(items: readonly ReportItem[], problem: AgentProblem): ReportItem[] {
   const waitingOn = cutWaitingText(`the agent ${describeProblem(problem)}`);
   return items.map((item) => {
     const { objects: _, awaitedNode: _node, crashes: _crashes, unhealthy: _unhealthy, ...rest } = item;

@@ -95,8 +95,8 @@ export async function openInstallSource(options: SourceOptions, network: KnownNe
 }
 
 /**
- * Moves the network settings of a join file into variables. The returned text lacks them, because
- * the site may later run an agent before 0.6.0, which would refuse the file.
+ * Moves the network settings of a join file into variables. The returned text lacks them, so that
+ * a later `install` can change them in one place.
  */
 export function splitJoinFile(
   path: string,

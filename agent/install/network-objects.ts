@@ -1,5 +1,5 @@
 /** The network settings of an installation are environment variables of the agent's Pod. */
-import type { V1ConfigMap, V1EnvVar, V1Secret } from "@kubernetes/client-node";
+import type { V1ConfigMap, V1Secret } from "@kubernetes/client-node";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { describeSettings, type NetworkSettings, NONE } from "../../shared/documents/network-settings.ts";
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
@@ -64,8 +64,8 @@ export function revisionAnnotation({ revision }: InstalledNetwork): Record<strin
 }
 
 /**
- * Only values with a login go into the Secret, because a Deployment from before 0.6.0 reads only
- * the ConfigMap. The Secret comes first, so that a password that moves there is never lost.
+ * Only values with a login go into the Secret. The Secret comes first, so that a password that
+ * moves there is never lost.
  */
 export function networkObjects(network: InstalledNetwork): KubeObject[] {
   const annotations = revisionAnnotation(network);
@@ -79,19 +79,13 @@ export function networkObjects(network: InstalledNetwork): KubeObject[] {
 }
 
 /**
- * Restarts the Deployment of a bundle, and lets it read the Secret even if it is older than 0.6.0.
- * The agent leaves these fields alone, because its bundle does not have them.
+ * Restarts the Deployment of a bundle. The agent leaves the annotation alone, because its bundle
+ * does not have it.
  */
 export function restartObject(deployment: string, network: InstalledNetwork): KubeObject {
-  const env = loginsOf(network).map(
-    ([name]): AsJson<V1EnvVar> => ({
-      name,
-      valueFrom: { secretKeyRef: { name: PROXY_OBJECTS, key: name, optional: true } },
-    }),
-  );
   const template = {
     ...(network.revision > 0 && { metadata: { annotations: revisionAnnotation(network) } }),
-    spec: { containers: [{ name: "agent", ...(env.length > 0 && { env }) }] },
+    spec: { containers: [{ name: "agent" }] },
   };
   const metadata = { name: deployment, namespace: AGENT_NAMESPACE };
   return { apiVersion: "apps/v1", kind: "Deployment", metadata, spec: { template } };

@@ -225,7 +225,7 @@ function imageOf(template: JsonObject): string {
   return String(objectsAt(objectAt(template, "spec"), "containers")[0]?.["image"] ?? "");
 }
 
-/** Version 0.1.0 keeps its data in a folder of the node. */
+/** A site may have stored its data in a folder of the node, without a volume claim. */
 function dataFolder(template: JsonObject): string | null {
   const data = objectsAt(objectAt(template, "spec"), "volumes").find(({ name }) => name === "data");
   const { path } = objectAt(data ?? {}, "hostPath");

@@ -128,7 +128,7 @@ export async function listNodes(kube: Kube): Promise<ClusterNode[]> {
 async function obstacleOf(kube: Kube, agent: KubeObject): Promise<string | null> {
   const sources = objectsAt(objectsAt(podSpecOf(agent), "containers")[0] ?? {}, "envFrom");
   if (!sources.some((source) => objectAt(source, "configMapRef")["name"] === FAILOVER))
-    return "its Deployment is older than 0.4.0. Upgrade the agent, and run this command again.";
+    return "its Deployment does not read the settings for failover. Upgrade the agent, and run this command again.";
   const [pod, other] = (await agentPods(kube)).filter(isStaying);
   if (!isUp(agent) || pod === undefined || other !== undefined)
     return "it is not ready, or an upgrade runs. Run this command again later.";
@@ -191,7 +191,7 @@ async function untilGone(clock: Clock, what: string, isGone: () => Promise<boole
 async function untilStateIsStored(kube: Kube, clock: Clock, withinMs: number): Promise<void> {
   if (await pollUntil(clock, withinMs, async () => (await kube.get(STATE_SECRET)) !== null)) return;
   throw new AppError("kube", "the agent has not stored its state in the cluster, so it stays on its node", {
-    fix: "see `kubectl -n skerry-system describe pods`: its node must not be cordoned, and its image must be of 0.4.0 or newer. Then run this command again",
+    fix: "see `kubectl -n skerry-system describe pods`: its node must not be cordoned. Then run this command again",
   });
 }
 

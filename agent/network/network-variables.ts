@@ -6,7 +6,7 @@ import type { AgentConfig } from "../config.ts";
 /** A setting that is `NONE` is an empty variable, because that is what other programs expect. */
 export type NetworkVariables = Readonly<Record<string, string>>;
 
-/** The installer uses variables, because older agents refuse new keys in their configuration. */
+/** The installer passes these settings as variables, like those of the proxy. */
 export const CA_VARIABLE = "SKERRY_PROXY_CA";
 export const KEEPALIVE_VARIABLE = "SKERRY_KEEPALIVE";
 export const PROXY_VARIABLES: readonly string[] = ["HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY"];

@@ -50,7 +50,7 @@ export const operationHistory = z.object({
   now: z.number(),
   restarts: z.array(z.object({ workload: z.string(), at: z.number() })),
   suspensions: z.array(suspension),
-  /** The oldest run comes first. Agents before 0.6.0 ignore this field. */
+  /** The oldest run comes first. */
   runs: z._default(z.array(actionRunRecord), []),
 });
 export type OperationHistory = z.infer<typeof operationHistory>;

@@ -28,7 +28,7 @@ export function ownChecks({ name, health }: Evaluation["manifest"], moves: Moves
 }
 
 /**
- * Counts each check as one more object, so that hubs of all versions treat it as health. An
+ * Counts each check as one more object, so that the hub needs no rules of its own for checks. An
  * unhealthy object takes precedence, because it is the likely cause of a failing check.
  */
 export function withCheckHealth(evaluation: Evaluation, context: CheckContext): Evaluation {

@@ -79,8 +79,8 @@ export interface RbacManifests {
 /**
  * Returns the least permissions that an agent needs for these delegations. `clusterWide` lists the
  * custom kinds that are not namespaced. The extent `required` leaves out the permissions that an
- * agent does not need to install versions, because sites that were installed with 0.2.0 do not have
- * them.
+ * agent does not need to install versions, because a site keeps the permissions with which it was
+ * installed.
  */
 export function rbacFor(
   delegations: readonly Delegation[],

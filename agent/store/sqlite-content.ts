@@ -37,7 +37,7 @@ const MANIFEST = upsert(
   ["digest"],
   ["bundle", "version", "epoch", "seq", "floor_epoch", "floor_seq", "root", "files", "complete", "body", "signatures"],
 );
-/** Version 0.1.0 ignores rows that have another value in the column `complete`. */
+/** A version is stored only after all of its files, so the column `complete` has one value. */
 const COMPLETE = 1;
 // The upsert replaces a damaged blob that was fetched again.
 const BLOB = upsert("blobs", ["sha256"], ["bytes"]);

@@ -72,9 +72,6 @@ export function outboxStore(database: Database) {
         add(surplus.replacement);
       });
     },
-    dropEvents: (upTo) => {
-      transaction("store.acknowledge", () => run("DELETE FROM outbox WHERE number <= ?", upTo));
-    },
     unconfirmedEvents: () => count(COUNT_ALL),
     nextEventBatch: (max) =>
       transaction("store.nextEventBatch", () => {

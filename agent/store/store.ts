@@ -116,21 +116,13 @@ export interface AgentStore {
    * Truncates texts that are too long for the hub. If the outbox is full, the oldest events are
    * dropped, starting with the less important kinds.
    */
-  addEvents(events: readonly (NewEvent & EventAudience)[]): void;
+  addEvents(events: readonly NewEvent[]): void;
   /** Returns at most `max` of the oldest unconfirmed events, and assigns their numbers. */
-  nextEventBatch(max: number): (SiteEvent & EventAudience)[];
-  /** Deletes the events up to this number, although no hub has confirmed them. */
-  dropEvents(upTo: number): void;
+  nextEventBatch(max: number): SiteEvent[];
   /** Returns the number of unconfirmed events. */
   unconfirmedEvents(): number;
 
   close(): void;
-}
-
-/** The outbox stores this with an event, and never sends it. */
-export interface EventAudience {
-  /** Hubs before this version do not get the event at all. */
-  firstHub?: string;
 }
 
 /**
@@ -224,10 +216,7 @@ export interface Preparation {
   digest: string;
   values: string;
   record: number;
-  /**
-   * The name of the run whose assignment asked for the preparation. Agents before 0.5.0 do not
-   * store it.
-   */
+  /** The name of the run whose assignment asked for the preparation. */
   run?: string;
   /**
    * The hash of the cluster objects that the version was compared with. It is empty if there was no
@@ -254,7 +243,7 @@ export interface Adoption {
   against: readonly [number, number] | null;
   /** The hub's values. Without them, the version gets the values of the running revision. */
   given?: VariableValues;
-  /** The number of the site record. Agents before 0.8.0 stored none, and used the newest. */
+  /** The number of the site record. Without it, the version gets the newest record. */
   record?: number;
   /** The site commits these versions first, in this order. */
   steps?: readonly Pick<Adoption, "digest" | "given" | "back">[];
@@ -415,7 +404,7 @@ export interface FailedRevision {
   values: string;
   record: number;
   code: ErrorCode;
-  /** The message of the failure. It is missing in databases of version 0.1.0. */
+  /** The message of the failure. A stored failure may have none. */
   words?: string;
   /** Names the object or check that was not healthy. `isLate` means that the deadline passed. */
   unhealthy?: string;

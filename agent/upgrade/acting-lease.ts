@@ -24,10 +24,7 @@ export interface ActingLease {
   holder: string;
   /** The Deployment that the holder replaces, and still has to delete. */
   predecessor: string | null;
-  /**
-   * While the predecessor may take the site back, this is how long the holder has to prove itself.
-   * Agents of 0.2.0 hand over without this field.
-   */
+  /** While the predecessor may take the site back, the holder has this long to prove itself. */
   probationSeconds?: number;
   /** The `resourceVersion` of the Lease. */
   version: string;

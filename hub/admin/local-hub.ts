@@ -27,7 +27,7 @@ export async function isRunning(config: HubConfig): Promise<boolean> {
   return findings.every(({ isOk }) => isOk);
 }
 
-/** Returns nothing if the running hub is older than 0.6.0, or has another assign key. */
+/** Returns nothing if the running hub has another assign key. */
 export async function askForDependencies(config: HubConfig): Promise<DependencyView[]> {
   const address = await addressOf(config);
   const authorization = `Bearer ${doctorToken(readAssignKey(config.assignKey))}`;

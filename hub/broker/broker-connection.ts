@@ -64,6 +64,8 @@ export class BrokerConnection {
   private isUp = false;
   private endReason: string | null = null;
   private waitingBytes = 0;
+  /** Resolves when all messages so far are acknowledged, or the connection has ended. */
+  private allAcknowledged: Promise<void> = Promise.resolve();
   private readNext = (): void => {};
 
   constructor(options: BrokerConnectionOptions, on: BrokerConnectionEvents) {
@@ -155,14 +157,17 @@ export class BrokerConnection {
     if (this.endReason !== null) return;
     const frame = typeof payload === "string" ? Buffer.from(payload) : payload;
     this.waitingBytes += frame.byteLength;
-    this.on.onMessage(topic, frame).then(
+    const stored = this.on.onMessage(topic, frame).then(
       () => {
         this.waitingBytes -= frame.byteLength;
-        if (messageId !== undefined) this.acknowledge(messageId);
         if (this.waitingBytes <= WAITING_MAX_BYTES) this.readNext();
       },
       (error: unknown) => this.end(messageOf(error)),
     );
+    // The messages of different sites are stored in any order, but MQTT-4.6.0-2 requires the
+    // acknowledgements in the order of arrival.
+    if (messageId !== undefined)
+      this.allAcknowledged = Promise.all([this.allAcknowledged, stored]).then(() => this.acknowledge(messageId));
     this.readNext = () => {
       this.readNext = () => {};
       readNext();

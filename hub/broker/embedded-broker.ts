@@ -35,10 +35,8 @@ export interface BrokerOptions {
   isKnownSite(site: string): boolean;
   /** Whether the site has connected too often. By default, no site has to wait. */
   mustWait?(site: string): boolean;
-  /** Without this option, passwords are ignored, as in 0.1.0. */
+  /** Without this option, sites are not asked to prove their identity. */
   proofs?: ConnectionProofs;
-  /** If true, `port` refuses sites without a password, which includes all agents of 0.1.0. */
-  requiresProof?: boolean;
   /** Reads a file from the mirror for a site. Without this option, sites use HTTPS. */
   readFile?(request: FileRequest, site: string): FileAnswer;
   /**
@@ -58,7 +56,7 @@ const HEARTBEAT_MS = 86_400_000;
 /** The CONNACK code "bad user name or password". The site then tries a higher connection number. */
 const BAD_PASSWORD = 4;
 const NO_PASSWORD = "connects without a password; upgrade its agent";
-/** The CONNACK code "identifier rejected". Agents from 0.3.0 on wait longer after it. */
+/** The CONNACK code "identifier rejected". Agents wait longer after it. */
 const ID_REJECTED = 2;
 /** The CONNACK code "server unavailable". */
 const UNAVAILABLE = 3;
@@ -84,10 +82,7 @@ export interface Broker extends Bus {
   hasSite(site: string): boolean;
   /** Calls `begin` when the hub has time for the TLS handshake of a site. */
   admitHandshake(socket: Duplex, begin: () => void): void;
-  /**
-   * Takes over a connection from a TLS listener. Sites that connect over TLS must prove their
-   * identity.
-   */
+  /** Takes over a connection from a TLS listener. */
   accept(stream: Duplex, remote: string, hasTls?: boolean): void;
   /** Returns the connections by site. The value is null if the site has not proved its identity. */
   connections(): ReadonlyMap<string, SiteConnection | null>;
@@ -222,14 +217,11 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
       if (session.refused === undefined && !options.isKnownSite(session.client)) {
         session.refused = UNKNOWN_SITE;
       }
-      const isWithout = proofs === undefined || password === undefined || password === null;
-      const problem = isWithout ? NO_PASSWORD : proofs.passwordProblem(session.client, String(password));
-      if (proofs !== undefined && problem === null && !session.socket.destroyed) {
-        session.question = new OpenQuestion(session.client, proofs, () => session.socket.destroy());
-      }
-      // If no proof is required, a bad password is treated like no password.
-      if (session.refused === undefined && (session.hasTls || options.requiresProof === true) && problem !== null) {
-        [session.refused, returnCode] = [problem, BAD_PASSWORD];
+      if (session.refused === undefined && proofs !== undefined) {
+        const problem = password == null ? NO_PASSWORD : proofs.passwordProblem(session.client, String(password));
+        if (problem !== null) [session.refused, returnCode] = [problem, BAD_PASSWORD];
+        else if (!session.socket.destroyed)
+          session.question = new OpenQuestion(session.client, proofs, () => session.socket.destroy());
       }
       if (session.refused === undefined && options.mustWait?.(session.client) === true) {
         const error = new AppError("sender", "the site must wait");

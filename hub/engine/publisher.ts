@@ -1,5 +1,4 @@
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
-import { supports } from "../../shared/features.ts";
 import { type Ack, topicOf } from "../../shared/messages/protocol.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { VERSION } from "../../shared/version.ts";
@@ -104,9 +103,9 @@ export class Publisher {
       bus.publish(topicOf(signer.fleet, site, "down/hello"), new Uint8Array(), { retain: false }).catch(() => {});
     for (const { site, versions, isNewConnection } of trustVersions) {
       relay.onTrustVersions(site, versions, isNewConnection);
-      if (isNewConnection) this.greeted.add(site);
-      if (isNewConnection && this.knowsNews(site))
-        this.ask({ site, id: "announce", timeoutMs: 0, what: "announce", hub: VERSION });
+      if (!isNewConnection) continue;
+      this.greeted.add(site);
+      this.ask({ site, id: "announce", timeoutMs: 0, what: "announce", hub: VERSION });
     }
   }
 
@@ -135,12 +134,8 @@ export class Publisher {
     const concerned = [...members.values()]
       .filter((member) => changed.some((bundle) => matchesAnyPattern(member.bundles, bundle)))
       .map(({ id }) => id);
-    this.channels?.relay.onNewVersions(concerned.filter((site) => this.knowsNews(site)));
+    this.channels?.relay.onNewVersions(concerned);
     this.channels?.relay.onDocumentsChanged();
-  }
-
-  private knowsNews(site: string): boolean {
-    return supports(this.options.state.site(site).agent, "news");
   }
 
   ask(request: Question & { site: string; id: string; timeoutMs: number }): void {

@@ -1,12 +1,10 @@
-import { supports } from "../../shared/features.ts";
 import type { EventBatch, EventKind, SiteEvent } from "../../shared/messages/event.ts";
 import type { Answer, Hello, Presence } from "../../shared/messages/protocol.ts";
 import type { Report } from "../../shared/messages/report.ts";
-import { convertOldReport, withBlocksOfOldEvents } from "../old-releases/old-agents.ts";
 import { rememberCommits } from "./commits.ts";
+import { completeReport, isShortReport } from "./complete-report.ts";
 import { rememberCrashes } from "./earlier-crashes.ts";
 import { rememberHealthyTime } from "./healthy-time.ts";
-import { withKnownCrashes } from "./known-crashes.ts";
 import { rememberOutages } from "./outages.ts";
 import { hasNewFailure } from "./requests.ts";
 import type { Refusal, Site } from "./site.ts";
@@ -44,18 +42,20 @@ function withMessage(site: Site, message: SiteMessage, at: number): Site {
       if (!message.body.online && site.boot !== null && message.body.boot !== site.boot) return site;
       if (message.body.online) return { ...site, presence: "online" };
       return site.presence === "offline" ? site : { ...site, presence: "offline", offlineAt: at };
-    case "hello":
-      return { ...site, boot: message.body.boot, agent: message.body.agent, heardAt: at, presence: "online" };
+    case "hello": {
+      const { boot, agent } = message.body;
+      return { ...site, boot, agent, heardAt: at, presence: "online", awaitsFirstReport: true };
+    }
     case "report":
       if (!isNewer(message.body, site)) return { ...site, heardAt: at };
-      return applyReport(site, convertOldReport(message.body, site), at);
+      return applyReport(site, message.body, at);
     case "event": {
       const newEvents = message.body.events.filter(({ number }) => number > site.event);
       if (newEvents.length === 0) return { ...site, heardAt: at };
       const event = Math.max(...newEvents.map(({ number }) => number));
       const refusals = [...(site.refusals ?? []), ...newEvents.flatMap(refusalOf)];
       const heard = { ...site, boot: message.body.boot, heardAt: at, event };
-      return withRefusals(withBlocksOfOldEvents(heard, newEvents), refusals);
+      return withRefusals(heard, refusals);
     }
     case "answer":
       return { ...site, boot: message.body.boot, heardAt: at };
@@ -63,38 +63,21 @@ function withMessage(site: Site, message: SiteMessage, at: number): Site {
 }
 
 function applyReport(site: Site, sent: Report, at: number): Site {
-  // A site leaves out what has not changed, and what it does not know the hub to accept.
-  const complete = withKnownNetwork(withKnownFacts(sent, site), site);
-  const body = withKnownCrashes(complete, site, at);
+  const body = completeReport(sent, site, at);
   const since = unhealthySince(body, site.report, at);
   const report = {
     body,
     at,
-    ...(body !== complete && { hasOldCrashes: true as const }),
+    ...(isShortReport(sent, site) && { isShort: true as const }),
     ...(since && { unhealthySince: since }),
   };
   const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
   const withHealth = rememberHealthyTime(rememberOutages(site, body, at), body);
-  const known = withoutOutdatedRequest(rememberCrashes(rememberCommits(withHealth, body), body, at), body);
+  const withHistory = rememberCrashes(rememberCommits(withHealth, body), body, at);
+  const { awaitsFirstReport: _, ...known } = withoutOutdatedRequest(withHistory, body);
   // A connected site needs no drive, and each of its reports would write these records again.
   const connected = known.earlierRecords === undefined ? known : { ...known, earlierRecords: undefined };
   return withRefusals({ ...connected, boot: body.boot, heardAt: at, presence: "online", report }, refusals);
-}
-
-/**
- * Keeps the last known facts, because a site sends its facts only when they change. An agent that
- * was rolled back to 0.3.0 has no facts, so the old ones are dropped.
- */
-function withKnownFacts(report: Report, { report: last, agent }: Site): Report {
-  if (report.facts !== undefined || last?.body.facts === undefined) return report;
-  const sendsFacts = report.boot === last.body.boot || supports(agent, "machineFacts");
-  return sendsFacts ? { ...report, facts: last.body.facts } : report;
-}
-
-/** A site describes its network after each connect, and then only when something changes. */
-function withKnownNetwork(report: Report, { report: last }: Site): Report {
-  const network = report.boot === last?.body.boot ? last.body.network : undefined;
-  return report.network !== undefined || network === undefined ? report : { ...report, network };
 }
 
 /** After a new failure, the same request is a response to that failure, and not a repetition. */

@@ -1,6 +1,8 @@
 import { compareVersionOrder, shortenDigest } from "../../shared/documents/schema-types.ts";
-import { BLOCK_CODES, BLOCK_REASONS, type BlockedVersion, type BlockReason } from "../../shared/messages/blocked.ts";
+import { type ErrorCode } from "../../shared/errors.ts";
+import { type BlockedVersion, type BlockReason } from "../../shared/messages/blocked.ts";
 import type { SiteEvent } from "../../shared/messages/event.ts";
+import { ownValue } from "../../shared/own-value.ts";
 import type { Assigned, Site } from "./site.ts";
 
 /** This file finds out why a site does not start its assigned version. */
@@ -15,7 +17,7 @@ export interface Obstacle extends BlockedVersion {
   kind: "waits" | "refuses" | "passes";
 }
 
-export const OBSTACLE_KINDS: Readonly<Record<BlockReason, Obstacle["kind"]>> = {
+const OBSTACLE_KINDS: Readonly<Record<BlockReason, Obstacle["kind"]>> = {
   rushed: "waits",
   "not-before": "waits",
   requires: "waits",
@@ -53,33 +55,26 @@ export function obstacleOf(
   if (entry === undefined || assignment === undefined || compareVersionOrder(assignment, introduced) < 0) return null;
   if (entry.digest !== undefined && entry.digest !== shortenDigest(digest)) return null;
   // A `claimed` entry without a code ends when the other bundle is updated.
-  return {
-    ...entry,
-    kind: entry.reason === "claimed" && entry.code === undefined ? "waits" : OBSTACLE_KINDS[entry.reason],
-  };
+  if (entry.reason === "claimed" && entry.code === undefined) return { ...entry, kind: "waits" };
+  // With a reason that this hub does not know, the site's deadline applies.
+  return { ...entry, kind: ownValue(OBSTACLE_KINDS, entry.reason) ?? "passes" };
 }
 
-/** Agents report this wait as `not-before` without a time, because older hubs know that reason. */
+/** A wait for a cordoned node has no known end, so agents report `not-before` without a time. */
 export function waitsForUncordon({ reason, until }: BlockedVersion): boolean {
   return reason === "not-before" && until === undefined;
 }
 
-/**
- * Returns the kind of obstacle that an event names, or null for other events. In events, agents
- * send the reason as text.
- */
-export function obstacleKindOf({ kind, bundle, words }: SiteEvent): Obstacle["kind"] | null {
-  const entry = kind === "refused" && bundle !== undefined ? parseBlocked(bundle, words) : null;
-  return entry === null ? null : OBSTACLE_KINDS[entry.reason];
-}
+/** These codes of a `refused` event do not mean that something is wrong with the version. */
+const KINDS_BY_CODE: Partial<Record<ErrorCode, Obstacle["kind"]>> = {
+  rushed: "waits",
+  requires: "waits",
+  assignment: "passes",
+  record: "passes",
+};
 
-export function parseBlocked(bundle: string, text: string | undefined): BlockedVersion | null {
-  const [, name, message] = /^([a-z-]+)(?:: (.*))?$/s.exec(text ?? "") ?? [];
-  const reason = BLOCK_REASONS.find((known) => known === name);
-  if (reason === undefined) return null;
-  const isTemporaryConflict =
-    reason === "claimed" && / until (its update has started|that has moved)$/.test(message ?? "");
-  const code = isTemporaryConflict ? undefined : BLOCK_CODES[reason];
-  const until = OBSTACLE_KINDS[reason] === "waits" ? /\d{4}-\d\d-\d\dT[\d:]{8}Z$/.exec(message ?? "")?.[0] : undefined;
-  return { bundle, reason, ...(code && { code }), ...(message && { message }), ...(until && { until }) };
+/** Returns the kind of obstacle that an event names, or null for other events. */
+export function obstacleKindOf({ kind, code }: SiteEvent): Obstacle["kind"] | null {
+  if (kind !== "refused" || code === undefined) return null;
+  return ownValue(KINDS_BY_CODE, code) ?? "refuses";
 }

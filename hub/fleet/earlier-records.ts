@@ -2,7 +2,6 @@
  * A connected site fetches each of its records while that record is the newest. A site that is
  * served by drive misses most of them, so the hub keeps those that have passed the waves.
  */
-import { supports } from "../../shared/features.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { EarlierRecord, Site } from "./site.ts";
 
@@ -24,10 +23,10 @@ export function withEarlierRecord(site: Site, replaced: EarlierRecord, completio
 
 /**
  * Returns the number of a replaced record with the values that the bundle had at this time. Returns
- * undefined if the hub has none, or if the site's agent cannot read it from a drive.
+ * undefined if the hub has none.
  */
-export function earlierRecordAt({ earlierRecords, agent }: Site, bundle: string, time: number): number | undefined {
+export function earlierRecordAt({ earlierRecords }: Site, bundle: string, time: number): number | undefined {
   const found = earlierRecords?.find(({ replacedAt }) => replacedAt > time);
-  if (found === undefined || (agent !== null && !supports(agent, "earlierRecords"))) return undefined;
+  if (found === undefined) return undefined;
   return (ownValue(found.valuesChangedAt, bundle) ?? 0) <= time ? found.number : undefined;
 }

@@ -31,13 +31,14 @@ export function importReport(
   const after = applyMessage(withEvents, { kind: "report", body: report }, now);
   // Counts of crashes could pause a run.
   const items = report.items.map(({ crashes: _crashes, ...item }) => item);
-  const { boot, heardAt, presence, earlierRecords } = before;
+  const { boot, heardAt, presence, earlierRecords, awaitsFirstReport } = before;
   const imported: Site = {
     ...after,
     boot,
     heardAt,
     presence,
     ...(earlierRecords && { earlierRecords }),
+    ...(awaitsFirstReport && { awaitsFirstReport }),
     report: { body: { ...report, items }, at: now, imported: true },
   };
   const { site, allowed } = countRows(imported, "events", news.length, now);

@@ -12,7 +12,7 @@ const CALM_MS = 900_000;
  */
 const HUB_START_MS = 300_000;
 
-/** Returns the site's state after a hello, which agents of all releases send at each connect. */
+/** Returns the site's state after a hello, which an agent sends at each connect. */
 export function recordConnect(site: Site, now: number, hubUptimeMs: number): Site {
   if (hubUptimeMs < HUB_START_MS) return site;
   const recent = (site.connects ?? []).filter((at) => at <= now && now - at < PERIOD_MS);

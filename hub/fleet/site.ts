@@ -20,15 +20,17 @@ export interface Site {
    * A hub that has started has not heard from the site yet, and counts its silence from this time.
    */
   missingSince?: number | undefined;
+  /** Is set from the hello of a connection until its first report. */
+  awaitsFirstReport?: true;
   /**
-   * Holds the newest report and the time at which it was stored. With `hasOldCrashes`, its crash
-   * counts were taken from the report before it. With `imported`, a person has brought it on a USB
+   * Holds the newest report and the time at which it was stored. With `isShort`, a missing field
+   * may be unknown (see `complete-report.ts`). With `imported`, a person has brought it on a USB
    * drive, so it says what the site ran, and proves nothing about the present.
    */
   report: {
     body: Report;
     at: number;
-    hasOldCrashes?: true;
+    isShort?: true;
     imported?: true;
     /** Says by bundle when the hub first heard that it is unhealthy. No decision reads it. */
     unhealthySince?: Readonly<Record<string, number>>;

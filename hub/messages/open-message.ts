@@ -17,7 +17,7 @@ import {
   presence,
   type TopicKind,
 } from "../../shared/messages/protocol.ts";
-import { type Report, report, reportDelta } from "../../shared/messages/report.ts";
+import { type Report, report } from "../../shared/messages/report.ts";
 import { sharingParts } from "../fleet/share-parts.ts";
 
 /**
@@ -29,7 +29,7 @@ const MAX_REPORT_ENTRIES = 1_000;
  * compiled for its first message, which a standby and the admin commands never get.
  */
 const COMPILED = { report: lazy(() => compile(report)), eventBatch: lazy(() => compile(eventBatch)) };
-/** The first report of a connection has no crash counts, so it would be a poor model for others. */
+/** A short report has no crash counts, so it would be a poor model for others. */
 const SHARE = { withCrashes: sharingParts(), others: sharingParts() };
 
 /** A message as it came from the broker, before verification. */
@@ -105,7 +105,7 @@ function parseBody(kind: TopicKind, json: unknown, topic: string) {
     case "up/hello":
       return { kind: "hello", body: validate(hello, json, topic) };
     case "up/report":
-      return { kind: "report", body: withSharedParts(parseReport(json, topic)) };
+      return { kind: "report", body: withSharedParts(limited(validate(COMPILED.report, json, topic), topic)) };
     case "up/event":
       return { kind: "event", body: validate(COMPILED.eventBatch, json, topic) };
     case "up/answer":
@@ -115,16 +115,6 @@ function parseBody(kind: TopicKind, json: unknown, topic: string) {
     default:
       throw new AppError("sender", "sites may not send messages of this kind", { where: topic });
   }
-}
-
-function parseReport(json: unknown, topic: string): Report {
-  if (typeof json !== "object" || json === null || !("base" in json))
-    return limited(validate(COMPILED.report, json, topic), topic);
-  validate(reportDelta, json, topic);
-  throw new AppError("unsupported", "this version does not support report deltas", {
-    where: `${topic} /base`,
-    fix: "send the whole report",
-  });
 }
 
 function withSharedParts(body: Report): Report {

@@ -1,29 +1,20 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import { SINCE, supports } from "../../shared/features.ts";
+import { isAgentTooOld, OLDEST_AGENT } from "../../shared/features.ts";
 import type { Answer } from "../../shared/messages/protocol.ts";
 import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
-import { isActionRequest, type OperationRequest } from "../../shared/messages/site-operation.ts";
+import { type OperationRequest } from "../../shared/messages/site-operation.ts";
 import type { Clock } from "../../shared/ports.ts";
 import type { Site } from "../fleet/site.ts";
 import type { OperationOutcome } from "../people/commands.ts";
 import type { ObjectsAnswer } from "../views/snapshot.ts";
 import type { Question } from "./ask-site.ts";
 
-/** An agent refuses a question unless it has this feature. */
-const NEEDS = {
-  objects: { feature: "objectLists", task: "list its objects" },
-  logs: { feature: "logs", task: "send logs" },
-  crashLogs: { feature: "crashes", task: "keep the log of a crash" },
-  repair: { feature: "repair", task: "restart or suspend" },
-  action: { feature: "actions", task: "run actions" },
-} as const;
 const ANSWER_TIMEOUT_MS = 20_000;
 /**
  * An agent answers only 12 questions a minute, so people who ask again soon get the same answer.
  */
 const REUSE_MS = 10_000;
 
-type Topic = keyof typeof NEEDS;
 type Reply = Answer | { missing: string };
 
 /** Asks sites on behalf of people, and waits for the answers. */
@@ -60,14 +51,12 @@ export class SiteQuestions {
 
   /** Unlike objects, logs are never shared between callers. */
   async logs(site: Site, query: LogQuery): Promise<SiteLogs> {
-    const missing = query.of === "crashed" ? whyNotAsked(site, "crashLogs") : null;
-    if (missing !== null) return { missing };
     const reply = await this.request(site, { what: "logs", boot: site.boot ?? "", query });
     return "missing" in reply ? reply : (reply.logs ?? { missing: "the site answered without logs" });
   }
 
   async operate(site: Site, request: OperationRequest): Promise<OperationOutcome> {
-    const refused = whyNotAsked(site, isActionRequest(request) ? "action" : "repair");
+    const refused = whyNotAsked(site);
     if (refused !== null) return { refused };
     const reply = await this.request(site, { what: "repair", boot: site.boot ?? "", request });
     return ("missing" in reply ? undefined : reply.repair) ?? { isUnanswered: true };
@@ -87,8 +76,8 @@ export class SiteQuestions {
     this.shared.clear();
   }
 
-  private request(site: Site, question: Question & { what: Topic }): Promise<Reply> {
-    const missing = whyNotAsked(site, question.what);
+  private request(site: Site, question: Question): Promise<Reply> {
+    const missing = whyNotAsked(site);
     if (missing !== null) return Promise.resolve({ missing });
     const { promise, resolve } = Promise.withResolvers<Reply>();
     this.asked += 1;
@@ -108,11 +97,9 @@ export class SiteQuestions {
   }
 }
 
-function whyNotAsked({ agent, heardAt, presence }: Site, topic: Topic): string | null {
+function whyNotAsked({ agent, heardAt, presence }: Site): string | null {
   if (heardAt === 0) return "the site has never connected";
   if (presence === "offline") return `the site is offline, last heard ${formatTimestamp(heardAt)}`;
-  const { feature, task } = NEEDS[topic];
-  return supports(agent, feature)
-    ? null
-    : `agent ${agent ?? "of unknown version"} cannot ${task}: upgrade it to ${SINCE[feature]}`;
+  if (isAgentTooOld(agent)) return `its agent ${agent} is too old: upgrade it to ${OLDEST_AGENT} or newer`;
+  return null;
 }

@@ -15,7 +15,7 @@ export interface ProviderUser {
   emails: readonly string[];
   /**
    * Names and addresses that may belong to the person, in lower case, including unverified ones.
-   * They grant no rights, and only prevent approvals. Sessions from 0.2.0 lack this field.
+   * They grant no rights, and only prevent approvals.
    */
   aliases?: readonly string[];
   groups: readonly string[];

@@ -79,7 +79,7 @@ async function openEmbeddedBroker(
   { engine, state, proofs, certificate, readFile, isLeading, environment: { log, clock } }: BrokerParts,
 ): Promise<Broker> {
   const isKnownSite = (site: string) => engine.isKnownSite(site);
-  const plain = { host: mqtt?.host ?? "", port: mqtt?.port ?? null, requiresProof: mqtt?.proof === "required" };
+  const plain = { host: mqtt?.host ?? "", port: mqtt?.port ?? null };
   const mustWait = (site: string) => mustWaitToConnect(state.site(site), clock.now());
   const options = { ...plain, fleet, isKnownSite, mustWait, proofs, readFile, isLeading, log };
   const broker = await embeddedBroker(options, engine);

@@ -1,6 +1,5 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { durationMs, formatTimestamp, type VersionOrder } from "../../shared/documents/schema-types.ts";
-import { supports } from "../../shared/features.ts";
 import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
 import type { Target } from "../../shared/waves/plan.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
@@ -20,7 +19,7 @@ import { preparation } from "./progress/readiness.ts";
 
 /**
  * This file compares a site's desired version with what the hub last sent to the site, and writes
- * the assignment items in a form that the site's agent understands.
+ * the assignment items.
  */
 
 /**
@@ -69,14 +68,13 @@ function toRun(
   const isKept = before !== undefined && sent !== undefined && isIntroduced(desired, revision, before, site);
   const next = isKept ? { item: before, assigned: sent } : introduce(desired, revision, site, facts, set);
   const run = facts.runs.get(next.assigned.run)?.run;
-  const { agent } = member.site;
   const changing = {
     record,
     ended: mayStart ? undefined : true,
     reportEvery: run && reportInterval(run, member.id),
-    emergency: run && rulesOf(run).lane === "emergency" && supports(agent, "emergencyLane") ? true : undefined,
-    notAfter: startBefore !== undefined && supports(agent, "endOfWindow") ? formatTimestamp(startBefore) : undefined,
-    reverted: isReverted(desired, revision) && supports(agent, "revertedVersions") ? true : undefined,
+    emergency: run && rulesOf(run).lane === "emergency" ? true : undefined,
+    notAfter: startBefore !== undefined ? formatTimestamp(startBefore) : undefined,
+    reverted: isReverted(desired, revision) ? true : undefined,
   } satisfies Record<string, Assignment[keyof Assignment]>;
   if (isKept && CHANGING.every((key) => before[key] === changing[key])) return next;
   const item = Object.fromEntries(
@@ -205,11 +203,6 @@ function toPrepare(
   const wanted = preparation(owner, progress);
   const name = progress.askedAgain === undefined ? run.id : retryName(progress.askedAgain);
   if (wanted !== "ask") return wanted === "keep" && before?.digest === run.target.digest ? before : undefined;
-  // Agents before 0.5.0 repeat a dry run immediately only if they first get a set without the
-  // request.
-  const hasOldAnswer = member.site.report?.body.prepared?.some(({ bundle }) => bundle === facts.bundle) === true;
-  const isRetry = name !== run.id && before?.run !== name;
-  if (isRetry && hasOldAnswer && !supports(member.site.agent, "repeatedDryRuns")) return undefined;
   const next: Assignment = {
     ...itemFor(run.id, run.target, member.record, member, facts),
     mode: "prepare",

@@ -122,7 +122,7 @@ export class HubGroup {
       this.mirror.follow({ id: leader.id, holds: leader.holds }, () => void (this.isPrepared = true));
     } else if (!this.isPrepared && clock.monotonic() - this.standbySince > HEARD_WITHIN_MS) {
       // Such a leader may use the same data folder, so this hub must not write to the mirror.
-      log.warn({}, "this standby cannot fill its mirror, because the leader is silent or older than 0.6.0");
+      log.warn({}, "this standby cannot fill its mirror, because the leader is silent");
       this.isPrepared = true;
     }
   }

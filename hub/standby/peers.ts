@@ -11,7 +11,7 @@ const announcement = z.object({
   /** This is the same for hubs that share one data folder. */
   folderId: z.string(),
   failure: z.nullable(z.string()),
-  /** Only a standby announces this, from 0.7.0 on. */
+  /** Only a standby announces this. */
   credentials: z.optional(credentials),
 });
 export type Announcement = z.infer<typeof announcement>;

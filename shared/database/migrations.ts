@@ -37,7 +37,7 @@ function copyPath(file: string, version: string): string {
 }
 
 /**
- * Returns the program version that created a schema, or null if none is recorded, as with 0.1.0.
+ * Returns the program version that created a schema, or null if none is recorded.
  */
 function programOf(database: Database, schema: number): string | null {
   if (database.get("SELECT 1 FROM sqlite_schema WHERE name = 'programs'") === undefined) return null;

@@ -47,7 +47,7 @@ export const joinFile = z.strictObject({
    * `sources`.
    */
   agent: z.record(z.string(), z.json()),
-  /** Programs before 0.6.0 refuse this key, so it is written only if there are settings. */
+  /** This is written only if there are settings. */
   network: z.optional(networkSettings),
 });
 

@@ -3,8 +3,7 @@ import type { SealedValue } from "./site-secrets.ts";
 
 /**
  * Signed network settings are secret variables under this bundle name, which any site can
- * get. So they are sealed, selected and signed like other secret values, and agents and hubs
- * before 0.6.0 ignore them.
+ * get. So they are sealed, selected and signed like other secret values.
  */
 export const NETWORK_BUNDLE = "skerry-network";
 

@@ -84,10 +84,7 @@ const rootShape = z.strictObject({
       }),
     )
     .check(uniqueBy<{ url: string }>("hub", (hub) => hub.url)),
-  /**
-   * The mode that the installer chooses for a new agent. Programs before 0.3.0 refuse a root that
-   * has this field.
-   */
+  /** The mode that the installer chooses for a new agent. */
   rights: z.optional(z.enum(AGENT_RIGHTS)),
   bundles: z.array(delegation).check(uniqueBy<{ pattern: string }>("delegation for", (entry) => entry.pattern)),
 });

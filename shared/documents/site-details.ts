@@ -3,8 +3,7 @@ import type { SiteRecord } from "./site-record.ts";
 
 /**
  * A site record stores the site's descriptive details in its `values`, as if they were for a bundle
- * with this name. Agents before 0.3.0 refuse a record with an unknown field, but ignore values for
- * bundles that they do not run.
+ * with this name. An agent ignores the values for bundles that it does not run.
  */
 export const DETAILS_KEY = "skerry-site";
 

@@ -5,9 +5,7 @@ import type { SiteRecord } from "./site-record.ts";
 
 /**
  * A site record stores the values of secret variables in its `values`, as if they were for a bundle
- * with this name. Agents and hubs before 0.4.0 refuse a record with an unknown field, and a site
- * that cannot read its record cannot be upgraded. But they ignore values for bundles that they do
- * not run.
+ * with this name. An agent ignores the values for bundles that it does not run.
  */
 export const SECRETS_KEY = "skerry-secrets";
 

@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 
 /**
  * Resolves a path in a configuration file of this folder. `~/` is the home folder, unless there is
- * a folder named `~`: programs before 0.9.0 created that one, and it may hold their data.
+ * a folder named `~`, which may hold data that an earlier release has stored.
  */
 export function resolveConfigPath(folder: string, path: string): string {
   const isInHome = path.startsWith("~/") && !existsSync(join(folder, "~"));

@@ -57,7 +57,7 @@ export function overriddenChart(config: KubeObject): ObjectRef | null {
 
 /**
  * Without Helm's annotations, the usual labels of charts decide. The claims of a StatefulSet have
- * only those, and agents before 0.9.0 removed the annotations when they took a claim over.
+ * only those, and a claim that was taken over long ago may have lost its annotations.
  */
 export function isOfRelease({ metadata }: KubeObject, { name, namespace }: HelmRelease): boolean {
   const [annotations, labels] = [objectAt(metadata, "annotations"), objectAt(metadata, "labels")];

@@ -41,8 +41,8 @@ const GITOPS_MANAGERS: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /**
- * Agents before 0.8.0 took these managers for programs, and left their fields in place. Removing
- * the fields can restart Pods, so they stay until the object has to be applied anyway. On Windows,
+ * An object that was taken over long ago may still have fields of these managers. Removing the
+ * fields can restart Pods, so they stay until the object has to be applied anyway. On Windows,
  * kubectl has the second name in commands that name no manager, such as `rollout undo`.
  */
 const TAKEN_AT_NEXT_APPLY: ReadonlySet<string> = new Set(["fleetagent", "kubectl.exe"]);
@@ -91,9 +91,9 @@ export function manuallyOwnedFields(object: KubeObject, ignored: readonly Object
 }
 
 /**
- * Returns the manually owned fields that count as drift. Agents before 0.3.0 left the fields of
- * Flux and Argo CD in place when they took an object over. Removing those fields can restart Pods,
- * so they stay until the object has to be applied anyway.
+ * Returns the manually owned fields that count as drift. An object that was taken over long ago may
+ * still have fields of Flux and Argo CD. Removing those fields can restart Pods, so they stay until
+ * the object has to be applied anyway.
  */
 export function manualEdits(object: KubeObject, ignored: readonly ObjectPath[]): ManualFields[] {
   const manual = manuallyOwnedFields(object, ignored);

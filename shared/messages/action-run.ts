@@ -1,10 +1,11 @@
 import * as z from "zod/mini";
 import { dnsLabel, timestamp, variableName, version } from "../documents/schema-types.ts";
+import { openEnum } from "../open-enum.ts";
 import { MAX_LOG_LINES } from "./site-logs.ts";
 
 /** One run of an action at a site. This is a function, so that an idle agent need not build it. */
 export function actionRun() {
-  return z.strictObject({
+  return z.object({
     /** The sender of the request chooses the id, so that a repeated request starts nothing. */
     id: dnsLabel,
     bundle: dnsLabel,
@@ -14,7 +15,7 @@ export function actionRun() {
     /** This is the time on the site's clock. */
     startedAt: timestamp,
     /** `unknown` means that the Job or its Pod has disappeared, and may or may not have run. */
-    state: z.enum(["running", "succeeded", "failed", "unknown"]),
+    state: openEnum(["running", "succeeded", "failed", "unknown"]),
     exitCode: z.nullable(z.int()),
     /**
      * Continues a sentence that begins with the action's name. It never quotes the output, because

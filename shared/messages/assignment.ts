@@ -35,21 +35,16 @@ const assignment = z.strictObject({
   retry: z.optional(z.boolean()),
   /** The run was stopped. An update that has started continues, but nothing new starts. */
   ended: z.optional(z.boolean()),
-  /**
-   * Lets the site ignore its limits for image downloads. Only agents from 0.3.0 on get this field.
-   */
+  /** Lets the site ignore its limits for image downloads. */
   emergency: z.optional(z.literal(true)),
-  /** The site still runs this version after its revert. Only agents from 0.10.0 on get this. */
+  /** The site still runs this version after its revert. */
   reverted: z.optional(z.literal(true)),
   run: dnsLabel,
   wave: dnsLabel,
   /** The hub's values. They override the bundle's defaults, and the site record overrides them. */
   values: variableValues,
   notBefore: z.optional(timestamp),
-  /**
-   * The site does not start the version at or after this time. Only agents from 0.5.0 on get this
-   * field.
-   */
+  /** The site does not start the version at or after this time. */
   notAfter: z.optional(timestamp),
   reportEvery: z.optional(duration),
 });

@@ -1,6 +1,8 @@
 import * as z from "zod/mini";
 import { dnsLabel, shortDigest, timestamp } from "../documents/schema-types.ts";
 import { ERROR_CODES, type RefusalCode } from "../errors.ts";
+import { openEnum } from "../open-enum.ts";
+import { ownValue } from "../own-value.ts";
 import { shortenMessage } from "../shorten-message.ts";
 
 /** Why a site does not start the version that it should run. */
@@ -52,12 +54,12 @@ export const WAITING_MAX_LENGTH = 200;
 
 export const RUNNING_NOT_ON_DISK = "the running version is not on disk, so its objects are not checked or corrected";
 
-export const blockedVersion = z.strictObject({
+export const blockedVersion = z.object({
   bundle: dnsLabel,
-  /** Absent if the hub derived this entry from the `waitingOn` text of an agent before 0.4.0. */
+  /** Agents always send it. Only an entry that a migration of the hub has made can lack it. */
   digest: z.optional(shortDigest),
-  reason: z.enum(BLOCK_REASONS),
-  code: z.optional(z.enum(ERROR_CODES)),
+  reason: openEnum(BLOCK_REASONS),
+  code: z.optional(openEnum(ERROR_CODES)),
   message: z.optional(z.string().check(z.maxLength(WAITING_MAX_LENGTH))),
   /** When the block ends, if the site only has to wait. */
   until: z.optional(timestamp),
@@ -70,7 +72,7 @@ export function cutWaitingText(text: string): string {
   return shortenMessage(text, WAITING_MAX_LENGTH);
 }
 
-/** Formats a block for the field `waitingOn`, because programs before 0.4.0 read nothing else. */
+/** Formats a block for the field `waitingOn`. */
 export function asWaitingOn({ reason, message = "" }: Explained): string {
   return message === "" || reason === "failed-before" ? reason : cutWaitingText(`${reason}: ${message}`);
 }
@@ -90,7 +92,7 @@ const OF_OWNER = /^the (?:site's owner has not approved|owner's window|clock is 
 /** Describes a block for people. */
 export function describeBlocked({ reason, message }: Explained): string {
   if (reason === "held" && message !== undefined && OF_OWNER.test(message)) return message;
-  return [INTRODUCTIONS[reason], message].filter((part) => part !== undefined).join(": ") || reason;
+  return [ownValue(INTRODUCTIONS, reason), message].filter((part) => part !== undefined).join(": ") || reason;
 }
 
 /**

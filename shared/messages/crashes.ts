@@ -1,5 +1,7 @@
 import * as z from "zod/mini";
 import { count, dnsLabel, shortDigest } from "../documents/schema-types.ts";
+import { openEnum } from "../open-enum.ts";
+import { ownValue } from "../own-value.ts";
 
 /**
  * How often the containers of a bundle crash at a site. All numbers are totals, so a lost or
@@ -23,7 +25,7 @@ export type CrashReason = (typeof ALL_REASONS)[number];
 
 export const CRASH_DETAIL_MAX_LENGTH = 200;
 
-const crashPeriod = z.strictObject({
+const crashPeriod = z.object({
   crashes: count,
   /** The number of hours of the period in which there was a crash. */
   hours: count,
@@ -31,11 +33,11 @@ const crashPeriod = z.strictObject({
   watched: count,
 });
 
-const lastCrash = z.strictObject({
+const lastCrash = z.object({
   /** A name such as `apps/v1 Deployment shop/till`. */
   workload: z.string().check(z.maxLength(400)),
   container: dnsLabel,
-  reason: z.enum(CRASH_REASONS),
+  reason: openEnum(CRASH_REASONS),
   exitCode: z.int(),
   /** The seconds since the crash. */
   ago: count,
@@ -44,7 +46,7 @@ const lastCrash = z.strictObject({
 });
 
 /** The counts are those of the version and the values that the report names for the bundle. */
-const crashCounts = z.strictObject({
+const crashCounts = z.object({
   /** The seconds since the site started the version, or since the agent began to count. */
   age: count,
   /** The version already ran when the agent began to count, so its start is unknown. */
@@ -62,19 +64,19 @@ const crashCounts = z.strictObject({
 
 /** `exitCode` is 0 if a Job has failed without a failed container, for example at its deadline. */
 const lastFailure = z.extend(lastCrash, {
-  reason: z.enum(ALL_REASONS),
+  reason: openEnum(ALL_REASONS),
   /** Says why Kubernetes gave up the Job, or which limit the evicted Pod has exceeded. */
   detail: z.optional(z.string().check(z.maxLength(CRASH_DETAIL_MAX_LENGTH))),
 });
 const furtherCounts = z.extend(crashCounts, { last: z.optional(lastFailure) });
 
 /** The counts at the top level are those of the containers of the bundle's own workloads. */
-export const reportedCrashes = z.strictObject({
+export const reportedCrashes = z.object({
   ...crashCounts.shape,
   /**
    * Counts failed Jobs of CronJobs, evictions, and crashes of the Pods that an operator creates.
    * They are kept apart, because a site may have counted them for a shorter time. The field is
-   * absent if they are unknown. Only hubs from 0.8.0 on get it.
+   * absent if they are unknown.
    */
   further: z.optional(furtherCounts),
 });
@@ -131,5 +133,5 @@ export function describeCrash({ container, reason, exitCode, detail }: Omit<Last
   if (reason === "Evicted") return `a Pod was evicted for its own limit (${detail})`;
   if (reason === "JobFailed")
     return `a Job failed (${detail})${exitCode === 0 ? "" : `, after container ${container} exited with code ${exitCode}`}`;
-  return `container ${container} ${REASON_TEXT[reason]} (${reason}, exit code ${exitCode})`;
+  return `container ${container} ${ownValue(REASON_TEXT, reason) ?? "has crashed"} (${reason}, exit code ${exitCode})`;
 }

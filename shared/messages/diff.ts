@@ -51,6 +51,7 @@ const diffEntry = z.strictObject({
   warnings: z.optional(z.array(text(300))),
 });
 
+/** A diff is read strictly, because it must have the hash that a report names. */
 export const diff = z.strictObject({
   objects: z.array(diffEntry),
   unchanged: count,

@@ -79,7 +79,7 @@ const frame = textPattern("must be base64", /^[A-Za-z0-9+/]+={0,2}$/);
 
 /** A person brings this file back from a site. Each message in it is signed as on the wire. */
 export const visit = z.discriminatedUnion("kind", [
-  z.strictObject({
+  z.object({
     kind: z.literal("Report/v1"),
     site: siteId,
     hello: frame,
@@ -87,6 +87,6 @@ export const visit = z.discriminatedUnion("kind", [
     events: z.array(frame).check(z.maxLength(VISIT_MAX_EVENT_BATCHES)),
   }),
   /** `token` comes from the machine's join file, if it has one. */
-  z.strictObject({ kind: z.literal("JoinRequest/v1"), request: joinRequest, token: z.optional(z.string()) }),
+  z.object({ kind: z.literal("JoinRequest/v1"), request: joinRequest, token: z.optional(z.string()) }),
 ]);
 export type Visit = z.infer<typeof visit>;

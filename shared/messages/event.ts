@@ -1,6 +1,7 @@
 import * as z from "zod/mini";
 import { bootNonce, dnsLabel, positiveInteger, shortDigest, timestamp } from "../documents/schema-types.ts";
 import { ERROR_CODES } from "../errors.ts";
+import { openEnum } from "../open-enum.ts";
 
 /**
  * `skerry-event@v1` tells what happened at a site. The site keeps events until the hub acknowledges
@@ -32,20 +33,20 @@ export type EventKind = (typeof EVENT_KINDS)[number];
 /** The maximum length of an event's text. The agent's outbox truncates longer texts. */
 export const MAX_EVENT_TEXT = 300;
 
-const event = z.strictObject({
+const event = z.object({
   number: positiveInteger,
   at: timestamp,
-  kind: z.enum(EVENT_KINDS),
+  kind: openEnum(EVENT_KINDS),
   bundle: z.optional(dnsLabel),
   digest: z.optional(shortDigest),
-  code: z.optional(z.enum(ERROR_CODES)),
+  code: z.optional(openEnum(ERROR_CODES)),
   /** The object concerned, such as `apps/v1 Deployment shop/till`. */
   object: z.optional(z.string().check(z.maxLength(400))),
   /** A message for people. It never contains a value from a Secret. */
   words: z.optional(z.string().check(z.maxLength(MAX_EVENT_TEXT))),
 });
 
-export const eventBatch = z.strictObject({
+export const eventBatch = z.object({
   boot: bootNonce,
   events: z.array(event).check(z.minLength(1), z.maxLength(200)),
 });

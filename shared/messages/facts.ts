@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
 import { positiveInteger, textPattern, timestamp } from "../documents/schema-types.ts";
+import { openEnum } from "../open-enum.ts";
 
 /**
  * Facts are what a site reports about its machines. They are only displayed, and no decision may
@@ -26,6 +27,8 @@ export const LOAD_STEPS = [0, 50, 75, 90] as const;
 /** A kubelet of k3s never reports memory pressure, so the hub warns at this step. */
 export const HIGH_LOAD = 90;
 export const PRESSURES = ["DiskPressure", "MemoryPressure", "PIDPressure"] as const;
+/** This limit leaves room for kinds of pressure that Kubernetes may add. */
+const MAX_PRESSURES = 8;
 
 const text = textPattern("must be printable ASCII", /^[ -~]*$/).check(z.maxLength(FACT_MAX_LENGTH));
 /** The free space, rounded down to one of `DISK_STEPS`. */
@@ -33,11 +36,11 @@ const diskFree = z.int().check(z.gte(0), z.lte(100));
 /** The use, rounded down to one of `LOAD_STEPS`. */
 const used = z.int().check(z.gte(0), z.lte(100));
 
-export const nodeFacts = z.strictObject({
+export const nodeFacts = z.object({
   name: text,
   /** Absent for a ready node. */
   notReadySince: z.optional(timestamp),
-  pressure: z.optional(z.array(z.enum(PRESSURES)).check(z.maxLength(PRESSURES.length))),
+  pressure: z.optional(z.array(openEnum(PRESSURES)).check(z.maxLength(MAX_PRESSURES))),
   /** The version of the node's kubelet. */
   kubernetes: text,
   os: text,
@@ -49,7 +52,7 @@ export const nodeFacts = z.strictObject({
 });
 
 export const siteFacts = z
-  .strictObject({
+  .object({
     /** Nodes with a problem come first. */
     nodes: z.array(nodeFacts).check(z.maxLength(MAX_NODES)),
     /** The number of nodes that are not listed. */
@@ -57,14 +60,11 @@ export const siteFacts = z
     /** The free space on the agent's volume. */
     diskFree: z.optional(diskFree),
     /** Where the agent runs, at a site with several nodes. */
-    agent: z.optional(z.strictObject({ node: text, canMove: z.boolean() })),
-    /**
-     * The earliest expiry among the certificates of the API server and, from 0.5.0 on, the
-     * kubelets.
-     */
+    agent: z.optional(z.object({ node: text, canMove: z.boolean() })),
+    /** The earliest expiry among the certificates of the API server and the kubelets. */
     certificateEnds: z.optional(timestamp),
     /** The agent lacks the right to read the nodes, or their disks. */
-    forbidden: z.optional(z.enum(["nodes", "disks"])),
+    forbidden: z.optional(openEnum(["nodes", "disks"])),
   })
   .check(z.refine(fitsReport, `must have at most ${FACTS_MAX_LENGTH} characters`));
 

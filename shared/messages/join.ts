@@ -49,11 +49,11 @@ export const joinRequest = z.strictObject({
 export type JoinRequest = z.infer<typeof joinRequest>;
 
 export const joinAnswer = z.discriminatedUnion("state", [
-  z.strictObject({ state: z.literal("waiting") }),
+  z.object({ state: z.literal("waiting") }),
   /**
    * `trust` holds the signed record with the site's keys, and all roots starting with the root that
    * the statement names, because the machine has only that root's digest.
    */
-  z.strictObject({ state: z.literal("accepted"), trust: trustMessage }),
+  z.object({ state: z.literal("accepted"), trust: trustMessage }),
 ]);
 export type JoinAnswer = z.infer<typeof joinAnswer>;

@@ -6,7 +6,7 @@ export const MAX_KEPT_OBJECTS = 64;
 export const KEPT_NAME_MAX_LENGTH = 400;
 
 /** An object that a bundle no longer has, and that the site does not delete. */
-export const keptObject = z.strictObject({
+export const keptObject = z.object({
   bundle: dnsLabel,
   /** A name such as `v1 PersistentVolumeClaim shop/data`. */
   object: z.string().check(z.maxLength(KEPT_NAME_MAX_LENGTH)),

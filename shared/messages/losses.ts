@@ -1,5 +1,7 @@
 import * as z from "zod/mini";
 import { dnsLabel } from "../documents/schema-types.ts";
+import { openEnum } from "../open-enum.ts";
+import { ownValue } from "../own-value.ts";
 
 export const MAX_LOSSES = 8;
 export const LOSS_TEXT_MAX_LENGTH = 400;
@@ -7,8 +9,8 @@ export const LOSS_TEXT_MAX_LENGTH = 400;
 const text = z.string().check(z.maxLength(LOSS_TEXT_MAX_LENGTH));
 
 /** Something that worked before an update, and that no longer works although all Pods are ready. */
-export const loss = z.strictObject({
-  kind: z.enum(["nodes", "pods", "port", "backend", "claim", "needed", "refused"]),
+export const loss = z.object({
+  kind: openEnum(["nodes", "pods", "port", "backend", "claim", "needed", "refused"]),
   /** A name such as `apps/v1 Deployment shop/till`. */
   object: text,
   /** Names the port, backend, claim or needed object, or quotes the refusal. It may be empty. */
@@ -42,5 +44,6 @@ const PREDICATES: Readonly<Record<Loss["kind"], (what: string) => string>> = {
 /** Returns a text such as `Service shop/web no longer selects any Pod`. */
 export function describeLoss({ kind, object, what, bundle }: Loss): string {
   const name = object.slice(object.indexOf(" ") + 1);
-  return `${name}${bundle === undefined ? "" : ` of ${bundle}`} ${PREDICATES[kind](what)}`;
+  const predicate = ownValue(PREDICATES, kind)?.(what) ?? `has a loss of the kind "${kind}" ${what}`.trimEnd();
+  return `${name}${bundle === undefined ? "" : ` of ${bundle}`} ${predicate}`;
 }

@@ -1,17 +1,20 @@
 import * as z from "zod/mini";
 import { updateWindow } from "../documents/rollout.ts";
 import { dnsLabel, positiveInteger, shortDigest, timestamp, valuesHash, version } from "../documents/schema-types.ts";
+import { openEnum } from "../open-enum.ts";
 
 /** With these settings, the owner of a site decides when something new starts there. */
 
 /** The zone `site` comes from the site record, which must not be able to move a window. */
-const ownerWindow = updateWindow.check(
-  z.refine(({ zone }) => zone !== "site", { path: ["zone"], message: "must be a time zone such as Europe/Berlin" }),
-);
+const hasOwnZone = z.refine<{ zone: string }>(({ zone }) => zone !== "site", {
+  path: ["zone"],
+  message: "must be a time zone such as Europe/Berlin",
+});
+const MAX_WINDOWS = 16;
 
 export const ownerSettings = z.strictObject({
   approve: z.optional(z.boolean()),
-  windows: z.optional(z.array(ownerWindow).check(z.minLength(1), z.maxLength(16))),
+  windows: z.optional(z.array(updateWindow.check(hasOwnZone)).check(z.minLength(1), z.maxLength(MAX_WINDOWS))),
 });
 export type OwnerSettings = z.infer<typeof ownerSettings>;
 
@@ -21,24 +24,27 @@ export type OwnerWait = (typeof OWNER_WAITS)[number];
 export const MAX_OWNER_ENTRIES = 256;
 export const APPROVER_MAX_LENGTH = 120;
 
-export const reportedOwner = z.strictObject({
-  ...ownerSettings.shape,
+export const reportedOwner = z.object({
+  approve: z.optional(z.boolean()),
+  windows: z.optional(
+    z.array(z.object(updateWindow.shape).check(hasOwnZone)).check(z.minLength(1), z.maxLength(MAX_WINDOWS)),
+  ),
   /** Lists what the site was asked to prepare or to run. Without `waitsFor`, it may start now. */
   offers: z
     .array(
-      z.strictObject({
+      z.object({
         bundle: dnsLabel,
         digest: shortDigest,
         values: valuesHash,
         record: positiveInteger,
-        waitsFor: z.optional(z.enum(OWNER_WAITS)),
+        waitsFor: z.optional(openEnum(OWNER_WAITS)),
       }),
     )
     .check(z.maxLength(MAX_OWNER_ENTRIES)),
   /** Lists the last approval of each bundle. */
   approvals: z
     .array(
-      z.strictObject({
+      z.object({
         bundle: dnsLabel,
         version,
         who: z.string().check(z.maxLength(APPROVER_MAX_LENGTH)),

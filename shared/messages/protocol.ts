@@ -57,7 +57,7 @@ export const FRAME_NAMESPACE: Readonly<Record<TopicKind, string>> = {
   // This message is empty and not signed. It only keeps a site from skipping its next poll.
   "down/news": "skerry-news@v1",
   // This message is empty and not signed. An external broker sends it to all sites when it loses
-  // the hub. Agents before 0.9.0 ignore it, like every topic that they do not know.
+  // the hub.
   "down/gone": "skerry-gone@v1",
   // These messages are not signed. `mirror-file.ts` explains why.
   "up/file": "skerry-file@v1",
@@ -95,10 +95,10 @@ export function parseTopic(topic: string): { fleet: string; site: string; kind: 
 /** A signed message as it was received. */
 const frame = textPattern("must be base64", /^[A-Za-z0-9+/]+={0,2}$/);
 /** The hub's last messages to the site, with their signatures, which the site cannot forge. */
-const hubFrames = z.strictObject({ assign: z.optional(frame), ack: z.optional(frame) });
+const hubFrames = z.object({ assign: z.optional(frame), ack: z.optional(frame) });
 
 /** A site sends a hello after each connect. It shows the hub whether either side has lost data. */
-export const hello = z.strictObject({
+export const hello = z.object({
   boot: bootNonce,
   agent: version,
   assignment: z.optional(z.tuple([positiveInteger, positiveInteger])),
@@ -130,29 +130,20 @@ export type Ack = z.infer<typeof ack>;
  * Presence is only a hint, because the site signs its offline message when it connects, and the
  * broker sends it later.
  */
-export const presence = z.strictObject({ online: z.boolean(), boot: bootNonce });
+export const presence = z.object({ online: z.boolean(), boot: bootNonce });
 export type Presence = z.infer<typeof presence>;
 
 /** A request to one site, with a deadline in RFC 3339. */
 export const ask = z.discriminatedUnion("what", [
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("sync") }),
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("diagnostics") }),
-  /** Requests the site's objects with their health. Agents of 0.1.0 do not know this request. */
+  /** Requests the site's objects with their health. */
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("objects") }),
-  /**
-   * Announces the hub's version after the hello of an agent from 0.3.0 on, and gets no answer. The
-   * version is not a field of `ack`, because a site may show its last `ack` to an older hub.
-   */
+  /** Follows each hello, and gets no answer. From then on, the hub tells the site of news. */
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("announce"), hub: version }),
-  /**
-   * Requests logs from an agent of 0.3.0 or later. Only the agent process with this `boot` answers,
-   * and only once.
-   */
+  /** Requests logs. Only the agent process with this `boot` answers, and only once. */
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("logs"), boot: bootNonce, query: logQuery }),
-  /**
-   * Requests an operation from an agent of 0.4.0 or later. Only the agent process with this `boot`
-   * carries it out, and only once.
-   */
+  /** Requests an operation. Only the agent process with this `boot` carries it out, once. */
   z.strictObject({
     id: dnsLabel,
     deadline: z.string(),
@@ -165,12 +156,12 @@ export const ask = z.discriminatedUnion("what", [
 ]);
 export type Ask = z.infer<typeof ask>;
 export const ISSUER_MAX_LENGTH = 300;
-export const answer = z.strictObject({
+export const answer = z.object({
   id: dnsLabel,
   boot: bootNonce,
   /** Absent if the site does not have the requested diff. The receiver must check its hash. */
   diff: z.optional(diff),
-  /** Present only in answers to `objects`, which hubs of 0.1.0 never request. */
+  /** Present only in answers to `objects`. */
   objects: z.optional(siteObjects),
   /** Present only in answers to `logs`. */
   logs: z.optional(siteLogs),
@@ -178,8 +169,7 @@ export const answer = z.strictObject({
   repair: z.optional(operationResult),
   /**
    * The issuer of the certificate that a TLS-inspecting proxy presents to the site. It is present
-   * only in answers to `identify`, because hubs of 0.1.0 do not know this field and never send
-   * `identify`.
+   * only in answers to `identify`.
    */
   proxy: z.optional(z.string().check(z.maxLength(ISSUER_MAX_LENGTH))),
 });

@@ -6,13 +6,13 @@ import {
   positiveInteger,
   shortDigest,
   shortenDigest,
-  textPattern,
   timestamp,
   valuesHash,
   versionOrder,
 } from "../documents/schema-types.ts";
 import { uniqueBy } from "../documents/unique.ts";
 import { ERROR_CODES } from "../errors.ts";
+import { openEnum } from "../open-enum.ts";
 import { blockedVersion, WAITING_MAX_LENGTH } from "./blocked.ts";
 import { reportedCrashes } from "./crashes.ts";
 import { FACT_MAX_LENGTH, siteFacts } from "./facts.ts";
@@ -25,7 +25,8 @@ import { MAX_SUSPENSIONS, reportedSuspension } from "./suspension.ts";
 
 /**
  * `skerry-report@v1` says what a site runs and how healthy that is. The site signs it. Each report
- * contains the complete state, except for `facts` and `network`.
+ * contains the complete state, except for `facts` and `network`. A reader drops the fields that it
+ * does not know, and keeps unknown codes as text.
  */
 
 export const REPORTED_STATES = [
@@ -38,24 +39,25 @@ export const REPORTED_STATES = [
   "stuck",
 ] as const;
 export type ReportedState = (typeof REPORTED_STATES)[number];
+const KNOWN_STATES: ReadonlySet<string> = new Set(REPORTED_STATES);
 
 export const BUNDLE_FLAGS = ["key-left", "epoch", "no-return"] as const;
 export type BundleFlag = (typeof BUNDLE_FLAGS)[number];
 
-const errorCode = z.enum(ERROR_CODES);
+const errorCode = openEnum(ERROR_CODES);
 
 export const OBJECT_NAME_MAX_LENGTH = 400;
 /** A name such as `apps/v1 Deployment shop/till`, or `check till` for a check of the bundle. */
 const objectOrCheck = z.string().check(z.maxLength(OBJECT_NAME_MAX_LENGTH));
 
 /** The state of one bundle at the site. */
-const reportItem = z.strictObject({
+const reportItem = z.object({
   bundle: dnsLabel,
   /** The version that is running or being applied, with its values and site record. */
   digest: shortDigest,
   values: valuesHash,
   record: positiveInteger,
-  state: z.enum(REPORTED_STATES),
+  state: openEnum(REPORTED_STATES),
   /** When the current `state` began. */
   since: timestamp,
   /** Seconds for which all objects have been healthy without a break. */
@@ -75,43 +77,32 @@ const reportItem = z.strictObject({
    * absent for empty values.
    */
   failed: z.optional(
-    z.strictObject({
+    z.object({
       digest: shortDigest,
       values: z.optional(valuesHash),
       record: z.optional(positiveInteger),
       code: errorCode,
-      /**
-       * Names what was not healthy, and says whether the site gave up only at its deadline. Only
-       * hubs from 0.8.0 on get these two fields.
-       */
+      /** Names what was not healthy, and says whether the site gave up only at its deadline. */
       unhealthy: z.optional(objectOrCheck),
       isLate: z.optional(z.literal(true)),
     }),
   ),
-  /**
-   * Names the first object or check that is not healthy. Only hubs from 0.8.0 on get this field.
-   */
+  /** Names the first object or check that is not healthy. */
   unhealthy: z.optional(objectOrCheck),
-  /** Only hubs from 0.8.0 on get this field. */
   scaled: z.optional(z.array(scaledWorkload).check(z.maxLength(MAX_SCALED_WORKLOADS))),
   /**
-   * The version under which the site has lost a volume claim that `prune.allow` does not select.
-   * It stays until the next update. Only hubs from 0.9.0 on get this field.
+   * The version under which the site has lost a volume claim that `prune.allow` does not select. It
+   * stays until the next update.
    */
-  lostClaim: z.optional(z.strictObject({ digest: shortDigest, values: valuesHash })),
-  /**
-   * What updates of the bundle have lost, newest first. Only hubs from 0.11.0 on get this field.
-   */
+  lostClaim: z.optional(z.object({ digest: shortDigest, values: valuesHash })),
+  /** What updates of the bundle have lost, newest first. */
   losses: z.optional(z.array(loss).check(z.maxLength(MAX_LOSSES))),
   /**
    * A message for people. It says what is wrong with the running version, or else repeats
    * `blocked`.
    */
   waitingOn: z.optional(z.string().check(z.maxLength(WAITING_MAX_LENGTH))),
-  /**
-   * The name of a node that is not ready, if the version waits for nothing else. Only hubs from
-   * 0.4.0 on get this field.
-   */
+  /** The name of a node that is not ready, if the version waits for nothing else. */
   awaitedNode: z.optional(z.string().check(z.maxLength(FACT_MAX_LENGTH))),
   /**
    * Jobs that the last upgrade ran, with version and result. A rollback does not undo what they did
@@ -123,22 +114,19 @@ const reportItem = z.strictObject({
    * of the version's signing keys or its epoch. `no-return` means that an irreversible phase is
    * complete, so the site does not roll back automatically.
    */
-  flags: z.optional(z.array(z.enum(BUNDLE_FLAGS))),
-  objects: z.optional(z.strictObject({ total: count, healthy: count, drifted: count })),
-  /**
-   * It is absent if the agent cannot count crashes, which does not mean that there are none. Only
-   * hubs from 0.7.0 on get this field.
-   */
+  flags: z.optional(z.array(openEnum(BUNDLE_FLAGS))),
+  objects: z.optional(z.object({ total: count, healthy: count, drifted: count })),
+  /** It is absent if the agent cannot count crashes, which does not mean that there are none. */
   crashes: z.optional(reportedCrashes),
 });
 
-const refusedVersions = z.array(z.strictObject({ bundle: dnsLabel, digest: shortDigest, code: errorCode }));
+const refusedVersions = z.array(z.object({ bundle: dnsLabel, digest: shortDigest, code: errorCode }));
 
 /**
  * The result of a dry run. A `code` means that the version is not ready. With `rushed`, `requires`
  * and `kube`, it may become ready later.
  */
-const preparedRevision = z.strictObject({
+const preparedRevision = z.object({
   bundle: dnsLabel,
   digest: shortDigest,
   values: valuesHash,
@@ -148,7 +136,7 @@ const preparedRevision = z.strictObject({
   diff: z.optional(shortDigest),
   /**
    * The site does not run the bundle yet, and taking its objects over would change no value and
-   * restart no Pod. Only hubs from 0.6.0 on get this field.
+   * restart no Pod.
    */
   harmless: z.optional(z.literal(true)),
 });
@@ -161,14 +149,14 @@ export const IMAGE_MESSAGE_MAX_LENGTH = 400;
  * `downloading` means that the version waits for its images. `unprotected` means that the version
  * runs, but the site cannot download images in advance or keep them.
  */
-const reportedImages = z.strictObject({
+const reportedImages = z.object({
   bundle: dnsLabel,
   digest: shortDigest,
-  state: z.enum(IMAGE_STATES),
+  state: openEnum(IMAGE_STATES),
   message: z.string().check(z.maxLength(IMAGE_MESSAGE_MAX_LENGTH)),
-  /** The download waits until a person sets up a node. Only hubs from 0.7.0 on get this field. */
+  /** The download waits until a person sets up a node. */
   needsSetUp: z.optional(z.literal(true)),
-  /** The download waits for disk space. Only hubs from 0.8.0 on get this field. */
+  /** The download waits for disk space. */
   needsDiskSpace: z.optional(z.literal(true)),
 });
 
@@ -179,12 +167,12 @@ export const PROBLEM_MAX_LENGTH = 400;
  * `storage` means that the agent cannot write to its disk. `cycle` means that its last reconcile
  * cycle failed.
  */
-const agentProblem = z.strictObject({
-  kind: z.enum(["storage", "cycle"]),
+const agentProblem = z.object({
+  kind: openEnum(["storage", "cycle"]),
   message: z.string().check(z.maxLength(PROBLEM_MAX_LENGTH)),
 });
 
-export const report = z.strictObject({
+export const report = z.object({
   /** Increases with every report, also after a restart. */
   number: positiveInteger,
   boot: bootNonce,
@@ -203,57 +191,26 @@ export const report = z.strictObject({
   /** Whether the site's clock is synchronised. */
   synced: z.boolean(),
   held: z.optional(z.string().check(z.maxLength(200))),
-  /** Only sites with the setting `owner` have this field, and only hubs from 0.8.0 on get it. */
+  /** Only sites with the setting `owner` have this field. */
   owner: z.optional(reportedOwner),
-  /** Only hubs from 0.4.0 on get this field. */
   suspended: z.optional(z.array(reportedSuspension).check(z.maxLength(MAX_SUSPENSIONS))),
   items: z.array(reportItem),
   /** Versions that the site found invalid, or that it will never start. */
   refused: z.optional(refusedVersions),
-  /**
-   * Desired versions that do not start, at most one for each bundle. Only hubs from 0.4.0 on get
-   * this field.
-   */
+  /** Desired versions that do not start, at most one for each bundle. */
   blocked: z.optional(z.array(blockedVersion).check(z.maxLength(MAX_BLOCKED_ENTRIES))),
-  /** Only hubs from 0.3.0 on get this field. */
   images: z.optional(z.array(reportedImages).check(z.maxLength(MAX_IMAGE_ENTRIES))),
-  /** Objects that stay although their bundle dropped them. Only hubs from 0.7.0 on get this. */
+  /** Objects that stay although their bundle dropped them. */
   kept: z.optional(z.array(keptObject).check(z.maxLength(MAX_KEPT_OBJECTS))),
-  /** Only hubs from 0.3.0 on get this field. */
   problem: z.optional(agentProblem),
-  /**
-   * Only hubs from 0.4.0 on get this field. It is absent if the facts are the same as in the last
-   * report that the hub acknowledged.
-   */
+  /** It is absent if the facts are the same as in the last report that the hub acknowledged. */
   facts: z.optional(siteFacts),
-  /**
-   * Only hubs from 0.6.0 on get this field. Like `facts`, it is absent while it does not change.
-   */
+  /** It is in the first report of each connection, and then only if it changes. */
   network: z.optional(siteNetwork),
   /** Prepared versions, at most one for each bundle. */
   prepared: z.optional(
     z.array(preparedRevision).check(uniqueBy<z.infer<typeof preparedRevision>>("entry for", ({ bundle }) => bundle)),
   ),
-});
-
-const { boot: _, ...deltaFields } = z.partial(report).shape;
-/**
- * The difference from an acknowledged full report, without the fields and items that have not
- * changed. The format is reserved, and this version does not support it.
- */
-export const reportDelta = z.strictObject({
-  ...deltaFields,
-  number: positiveInteger,
-  at: timestamp,
-  /**
-   * The number of the full report, and the first 4 bytes of the SHA-256 of the combined result,
-   * which reveal a mistake.
-   */
-  base: z.strictObject({
-    number: positiveInteger,
-    state: textPattern("must be 8 hexadecimal digits", /^[0-9a-f]{8}$/),
-  }),
-  items: z.optional(z.array(z.strictObject({ ...z.partial(reportItem).shape, bundle: dnsLabel }))),
 });
 
 export type Report = z.infer<typeof report>;
@@ -284,14 +241,17 @@ export function isReportOf(item: ReportItem, state: { digest: string; values: st
 
 /**
  * Whether all objects are healthy. Without object counts, the bundle must have been healthy for at
- * least a second.
+ * least a second. A bundle in a state that this release does not know is not healthy.
  */
 export function isHealthy({
+  state,
   objects,
   healthyFor,
 }: {
+  state?: string;
   objects?: ReportItem["objects"] | null;
   healthyFor: number;
 }): boolean {
+  if (state !== undefined && !KNOWN_STATES.has(state)) return false;
   return objects == null ? healthyFor > 0 : objects.healthy === objects.total;
 }

@@ -4,7 +4,7 @@ import { count } from "../documents/schema-types.ts";
 export const MAX_SCALED_WORKLOADS = 16;
 
 /** A workload whose number of replicas somebody has changed at the site. The site keeps it. */
-export const scaledWorkload = z.strictObject({
+export const scaledWorkload = z.object({
   /** A name such as `apps/v1 Deployment shop/till`. */
   object: z.string().check(z.maxLength(400)),
   replicas: count,

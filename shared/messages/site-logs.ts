@@ -22,14 +22,14 @@ export const logQuery = z.strictObject({
   /**
    * `previous` selects each container's run before its last restart. `failed` selects the lines
    * that the site kept when it gave up on a version, and `crashed` those of the last container that
-   * crashed. Only agents from 0.7.0 on know `crashed`.
+   * crashed.
    */
   of: z._default(z.enum(["current", "previous", "failed", "crashed"]), "current"),
   lines: z._default(positiveInteger.check(z.lte(MAX_LOG_LINES)), DEFAULT_LOG_LINES),
 });
 export type LogQuery = z.infer<typeof logQuery>;
 
-export const containerLog = z.strictObject({
+export const containerLog = z.object({
   bundle: dnsLabel,
   /** The workload's name, such as `apps/v1 Deployment shop/till`. */
   workload: z.string(),
@@ -37,9 +37,9 @@ export const containerLog = z.strictObject({
   pod: z.nullable(z.string()),
   container: z.nullable(z.string()),
   /** Present only for lines that the site kept when a version failed. */
-  failed: z.optional(z.strictObject({ version, at: timestamp })),
+  failed: z.optional(z.object({ version, at: timestamp })),
   /** Present only for lines that the site kept when the container crashed. */
-  crashed: z.optional(z.strictObject({ version, at: timestamp })),
+  crashed: z.optional(z.object({ version, at: timestamp })),
   /** Warnings from Kubernetes, and the reasons why lines are missing. */
   notes: z.array(z.string()),
   lines: z.array(z.string()).check(z.maxLength(MAX_LOG_LINES)),
@@ -51,8 +51,8 @@ export type ContainerLog = z.infer<typeof containerLog>;
  * to do.
  */
 export const siteLogs = z.union([
-  z.strictObject({ logs: z.array(containerLog).check(z.maxLength(MAX_LOGS)), more: count }),
-  z.strictObject({ missing: z.string() }),
+  z.object({ logs: z.array(containerLog).check(z.maxLength(MAX_LOGS)), more: count }),
+  z.object({ missing: z.string() }),
 ]);
 export type SiteLogs = z.infer<typeof siteLogs>;
 

@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
 import { positiveInteger } from "../documents/schema-types.ts";
+import { openEnum } from "../open-enum.ts";
 
 /** `https` is the last resort, in which plain HTTPS requests carry the MQTT packets. */
 export const TRANSPORTS = ["websocket", "https", "mqtts", "mqtt"] as const;
@@ -11,26 +12,26 @@ export const KEEPALIVE_REASONS = ["default", "configured", "learned"] as const;
 export const MAX_SETTINGS_TEXT = 300;
 
 /** Says what became of the signed network settings with this `settingsId`. */
-const settingsReport = z.strictObject({
+const settingsReport = z.object({
   id: z.string().check(z.maxLength(64)),
-  state: z.enum(["in-use", "given-up"]),
+  state: openEnum(["in-use", "given-up"]),
   /** Describes settings that are in use, or says why they were given up. */
   text: z.string().check(z.maxLength(MAX_SETTINGS_TEXT)),
 });
 export type SettingsReport = z.infer<typeof settingsReport>;
 
 /** Says how a site is connected to its hub. */
-export const siteNetwork = z.strictObject({
-  transport: z.enum(TRANSPORTS),
+export const siteNetwork = z.object({
+  transport: openEnum(TRANSPORTS),
   /** The `host:port` of the proxy that the connection goes through. It never has a password. */
   proxy: z.optional(z.string().check(z.maxLength(300))),
   /** The same for a proxy that failed, so that the site has connected without it. */
   failedProxy: z.optional(z.string().check(z.maxLength(300))),
-  /** Says why that proxy failed. Only hubs from 0.7.0 on get this field. */
+  /** Says why that proxy failed. */
   proxyProblem: z.optional(z.string().check(z.maxLength(MAX_SETTINGS_TEXT))),
-  keepalive: z.strictObject({
+  keepalive: z.object({
     seconds: positiveInteger,
-    reason: z.enum(KEEPALIVE_REASONS),
+    reason: openEnum(KEEPALIVE_REASONS),
     /** The default or configured interval, if the site has to use a shorter one. */
     wantedSeconds: z.optional(positiveInteger),
   }),

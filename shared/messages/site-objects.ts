@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
 import { count, dnsLabel } from "../documents/schema-types.ts";
+import { openEnum } from "../open-enum.ts";
 
 /**
  * A site's answer when a person asks for its objects. It lists their health and drift, and the Pods
@@ -14,9 +15,9 @@ export const MAX_PODS = 10;
 export const POD_REASON_MAX_LENGTH = 1000;
 
 const text = (most: number) => z.string().check(z.maxLength(most));
-const health = z.optional(z.enum(["progressing", "failed"]));
+const health = z.optional(openEnum(["progressing", "failed"]));
 
-const sitePod = z.strictObject({
+const sitePod = z.object({
   name: text(253),
   /** The Pod's phase in Kubernetes, or `Terminating`. */
   phase: text(40),
@@ -29,7 +30,7 @@ const sitePod = z.strictObject({
   reason: z.optional(text(POD_REASON_MAX_LENGTH)),
 });
 
-const siteObject = z.strictObject({
+const siteObject = z.object({
   /** The object's name, such as `apps/v1 Deployment shop/till`. */
   object: text(800),
   /** Absent for a healthy object. */
@@ -39,11 +40,11 @@ const siteObject = z.strictObject({
   /** What somebody changed, or why the change is not corrected. It is absent without drift. */
   drift: z.optional(text(OBJECT_TEXT_MAX_LENGTH)),
   /** A workload's Pods. Failing Pods come first, and the list may be truncated. */
-  pods: z.optional(z.strictObject({ total: count, first: z.array(sitePod) })),
+  pods: z.optional(z.object({ total: count, first: z.array(sitePod) })),
 });
 
 export const siteObjects = z.array(
-  z.strictObject({
+  z.object({
     bundle: dnsLabel,
     total: count,
     healthy: count,

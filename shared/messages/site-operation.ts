@@ -28,7 +28,6 @@ export const operationRequest = z.lazy(() =>
       note: z.string().check(z.maxLength(MAX_NOTE_LENGTH)),
     }),
     z.strictObject({ do: z.literal("resume"), bundles }),
-    /** Only agents from 0.6.0 on know `run` and `result`. */
     z.strictObject({
       do: z.literal("run"),
       bundle: dnsLabel,
@@ -48,7 +47,7 @@ export function isActionRequest(request: OperationRequest): request is ActionReq
   return request.do === "run" || request.do === "result";
 }
 
-export const restartedWorkload = z.strictObject({
+export const restartedWorkload = z.object({
   bundle: dnsLabel,
   kind: z.string(),
   namespace: z.string(),
@@ -61,8 +60,8 @@ export type RestartedWorkload = z.infer<typeof restartedWorkload>;
 /** `refused` says why the site did nothing. An answer to `result` has no `run` if there is none. */
 export const operationResult = z.lazy(() =>
   z.union([
-    z.strictObject({ words: z.string(), restarted: z.optional(restartedWorkload), run: z.optional(actionRun()) }),
-    z.strictObject({ refused: z.string() }),
+    z.object({ words: z.string(), restarted: z.optional(restartedWorkload), run: z.optional(actionRun()) }),
+    z.object({ refused: z.string() }),
   ]),
 );
 export type OperationResult = z.infer<typeof operationResult>;

@@ -1,6 +1,7 @@
 import * as z from "zod/mini";
 import { count, dnsLabel, timestamp } from "../documents/schema-types.ts";
 import { formatDuration } from "../format-duration.ts";
+import { openEnum } from "../open-enum.ts";
 
 export const MAX_SUSPENSIONS = 128;
 export const SUSPENSION_NOTE_MAX_LENGTH = 200;
@@ -9,10 +10,10 @@ export const SUSPENSION_NOTE_MAX_LENGTH = 200;
  * While a bundle is suspended, the site changes none of its objects and starts no other version of
  * it.
  */
-export const reportedSuspension = z.strictObject({
+export const reportedSuspension = z.object({
   /** If this is absent, all bundles are suspended. */
   bundle: z.optional(dnsLabel),
-  by: z.enum(["hub", "site"]),
+  by: openEnum(["hub", "site"]),
   note: z.string().check(z.maxLength(SUSPENSION_NOTE_MAX_LENGTH)),
   /** The total length of the suspension, not the remaining time. */
   seconds: count,

@@ -3,10 +3,7 @@ import { sha256Hex } from "../crypto/sha256.ts";
 import { formatRef, groupKindOf, type Json, type KubeObject, objectAt } from "../kubernetes/kube-object.ts";
 import { ALL_KEYS, type ConfigRead, configReadsOf } from "./config-readers.ts";
 
-/**
- * A Job opts in by setting this annotation to `"true"`. It is not a field of the manifest, because
- * older agents and hubs would refuse an unknown field.
- */
+/** A Job opts in by setting this annotation to `"true"`. */
 export const RERUN_ANNOTATION = "skerry.dev/rerun-on-secret-change";
 
 export function rerunAnnotationOf(object: KubeObject): Json | undefined {

@@ -55,7 +55,7 @@ export function applyOverlays(files: BundleFiles, all: readonly Overlay[], apply
   return result.filter((_, index) => !removed.has(index));
 }
 
-/** Whether this JSON patch removes its whole object. Such a patch needs agents from 0.3.0 on. */
+/** Whether this JSON patch removes its whole object. */
 export function removesObject(patch: KubeObject): boolean {
   return equalJson(patch["patch"] ?? null, [{ op: "remove", path: "" }]);
 }

@@ -23,7 +23,7 @@ examples:
           page: "https://hub.example.com"
       poll: 30s
       assignKey: assign
-      mqtt: { host: 127.0.0.1, port: 1883, proof: required }
+      mqtt: { host: 127.0.0.1, port: 1883 }
       http: { host: 127.0.0.1, port: 8080, tokenFile: token, hookSecretFile: hook-secret, names: [hub.example.com] }
       tls:
         names: [hub.example.com]
@@ -135,7 +135,7 @@ keys:
   mqtt.host: The address that the MQTT broker listens on.
   mqtt.port: The port of the MQTT broker. `0` takes a free one. Without `mqtt`, `tls` or `broker` is required.
   mqtt.proof: >-
-    `required`: sites must prove who they are, as with `tls`. Agents of 0.1.0 cannot, and are refused.
+    Has no effect, because sites must always prove who they are. You can delete this key.
   broker.url: The address of the broker. Use `mqtts://` outside of a private network.
   broker.user: The hub's account at the broker. Goes with `passwordFile`.
   broker.passwordFile: The file with the password of `user`.
@@ -221,7 +221,7 @@ defaults:
   http.tokenFile: no shared token
   http.hookSecretFile: no webhook
   http.names: "`http.host`"
-  mqtt.proof: not required
+  mqtt.proof: "`required`"
   broker.user: no login
   broker.caFile: public authorities
   broker.tokenFile: no broker may ask

@@ -39,7 +39,7 @@ keys:
   roles.head: Signs `head.json`, which names the newest versions, so that sites notice withheld news.
   roles.move: Signs an order for each rollout file. With this role, the hub refuses files without an order.
   head.freshFor: How old the newest `head.json` may be before updates count as possibly withheld. Goes with `roles.head`.
-  hubs[].url: The address of a hub. Agents try the addresses with TLS (`mqtts://`) in order, and then those without (`mqtt://`). Agents of 0.1.0 know only `mqtt://`.
+  hubs[].url: The address of a hub. Agents try the addresses with TLS (`mqtts://`) in order, and then those without (`mqtt://`).
   hubs[].ca: The path of a certificate (PEM) that must vouch for the hub, or `""` for the public authorities. Sites check its key, and ignore its dates.
   rights: >-
     How agents get their RBAC rights. With `follow`, an agent grants itself the rights that a new root

@@ -77,10 +77,13 @@ export class HubSite {
       },
     });
     const endpoints = "urls" in hubs ? [this.cluster(hubs)] : hubs.map((port) => ({ url: `mqtt://127.0.0.1:${port}` }));
+    const hub = "urls" in hubs ? hubs.hub : (trusted.document.hubs[0]?.url ?? "");
+    const { boot } = this.fake;
     this.links = endpoints.map((endpoint) =>
       mqttLink(
         {
           ...endpoint,
+          password: (number) => connectPassword({ fleet: FLEET, site: id, hub, boot, number }, keyOf(id)),
           fleet: FLEET,
           site: id,
           clock: systemClock,
@@ -140,14 +143,9 @@ export class HubSite {
     return this.fake.version("pos");
   }
 
-  private cluster({ urls, ca, hub }: ClusterAccess): Pick<MqttOptions, "url" | "ca" | "password"> {
+  private cluster({ urls, ca }: ClusterAccess): Pick<MqttOptions, "url" | "ca"> {
     const first = Number(this.id.replace(/\D/g, "")) % urls.length;
-    const { boot } = this.fake;
-    return {
-      url: [...urls.slice(first), ...urls.slice(0, first)],
-      ca,
-      password: (number) => connectPassword({ fleet: FLEET, site: this.id, hub, boot, number }, keyOf(this.id)),
-    };
+    return { url: [...urls.slice(first), ...urls.slice(0, first)], ca };
   }
 
   private greet(): void {

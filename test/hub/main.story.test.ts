@@ -88,6 +88,11 @@ async function view(): Promise<FleetView> {
   return (await response.json()) as FleetView;
 }
 
+function passwordOf(number: number): string {
+  const address = trustedRoot().document.hubs[0]?.url ?? "";
+  return connectPassword({ fleet: FLEET, site: "s-1", hub: address, boot: "0123456789abcdef", number }, keys.report);
+}
+
 function connect(url: string, security: Pick<MqttOptions, "ca" | "connector" | "password"> = {}): FakeSite {
   const site = new FakeSite({
     id: "s-1",
@@ -100,6 +105,7 @@ function connect(url: string, security: Pick<MqttOptions, "ca" | "connector" | "
   link = mqttLink(
     {
       url,
+      password: passwordOf,
       ...security,
       fleet: FLEET,
       site: "s-1",
@@ -496,13 +502,12 @@ test("a site that is retired loses its connection, and cannot connect again", as
   await waitUntil(() => site.acks.length > 0);
   const retired = signedFiles("sites/s-1.json", signedSite({ number: 2, retired: true }));
   commitFiles(join(dir, "fleet.git"), recordBranch(sha256Hex(Buffer.from("s-1"))), retired, "close s-1");
-  await waitUntil(async () => (await view()).sites[0]?.condition === "retired");
+  await waitUntil(async () => (await view()).sites[0]?.state === "retired");
   await expect(site.report()).rejects.toMatchObject({ code: "unreachable" });
   await expect(connectAsync(hub.mqttUrl, { clientId: "s-1", reconnectPeriod: 0 })).rejects.toThrow("Not authorized");
 });
 
 test("a used password is refused after a restart of the hub, and a new start of the agent is not", async () => {
-  config = { ...config, mqtt: { host: "127.0.0.1", port: 0, proof: "required" } };
   hub = await start();
   await waitUntil(async () => (await view()).sites.length === 1);
   const address = trustedRoot().document.hubs[0]?.url ?? hub.mqttUrl;
@@ -527,7 +532,12 @@ test("a hub without its database is not ready and lets its sites go, until it is
   hub = await start(clock);
   const { url, mqttUrl } = hub;
   const status = async (path: string) => (await fetch(url + path)).status;
-  const connectSite = () => connectAsync(mqttUrl, { clientId: "s-1", reconnectPeriod: 0 }, false);
+  let number = 0;
+  const connectSite = () => {
+    number += 1;
+    const login = { clientId: "s-1", username: "s-1", password: passwordOf(number) };
+    return connectAsync(mqttUrl, { ...login, reconnectPeriod: 0 }, false);
+  };
   await waitUntil(async () => (await view()).runs.length === 1);
   const site = await connectSite();
   await server.end();

@@ -4,7 +4,6 @@
  */
 
 import { AppError } from "../../../shared/errors.ts";
-import { supports } from "../../../shared/features.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { resolveVariables } from "../../../shared/render/variable-values.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
@@ -48,13 +47,11 @@ export function recordAfterRevert(
   return { record: choices[index] ?? choices.at(-1) ?? null, ...(keeps && refusal !== null && { refusal }) };
 }
 
-/** Agents before 0.12.0 keep only the records of their last two commits. */
+/** A site keeps its earlier versions with their site records. */
 function olderRecordOnDisk(commits: readonly Commit[], { member, bundle, item }: SiteState): number | undefined {
   const record = commits[0]?.record;
   if (record === undefined || record === item?.record) return record;
-  const isKept =
-    supports(member.site.agent, "pastVersions") || commits.slice(-2).some((kept) => kept.record === record);
-  return isKept && record >= (ownValue(member.recordFloors, bundle) ?? 0) ? record : undefined;
+  return record >= (ownValue(member.recordFloors, bundle) ?? 0) ? record : undefined;
 }
 
 /**

@@ -1,6 +1,7 @@
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { OwnerWait } from "../../../shared/messages/owner.ts";
 import { isReportOf } from "../../../shared/messages/report.ts";
+import { ownValue } from "../../../shared/own-value.ts";
 import type { SiteState } from "../facts/evidence.ts";
 import type { Revision } from "../model/revision.ts";
 import type { Wait } from "../model/wait.ts";
@@ -29,7 +30,8 @@ export function waitForOwner({ target, record }: Revision, site: SiteState, need
   // The site was offered the version at the end, and the owner's decision covers the steps to it.
   const offer = owner.offers.find((entry) => (site.asStep ? entry.bundle === bundle : isOfRevision(entry)));
   if (offer === undefined) return { reason: "held", why: "its owner decides, once the site has the version" };
-  if (offer.waitsFor !== undefined) return { reason: "held", why: WHY[offer.waitsFor] };
+  if (offer.waitsFor !== undefined)
+    return { reason: "held", why: ownValue(WHY, offer.waitsFor) ?? `it waits for its owner (${offer.waitsFor})` };
   const hasPassed = prepared.some((entry) => isOfRevision(entry) && entry.code === undefined);
   return needsDryRun && !hasPassed && !site.asStep ? { reason: "not-ready" } : null;
 }

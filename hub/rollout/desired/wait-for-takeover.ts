@@ -27,7 +27,6 @@ export function isGuardedTakeover(run: Run, site: SiteState, facts: BundleFacts)
   return guardsTakeovers(run) && site.item === undefined && lastGoodCommit(site, facts) === undefined;
 }
 
-/** Agents before 0.6.0 never call a takeover harmless, so their sites always need an approval. */
 export function takeoverWait(run: Run, progress: SiteProgress, site: SiteState, facts: BundleFacts): Wait | null {
   if (!isGuardedTakeover(run, site, facts)) return null;
   // A site stops reporting its dry run once it has the assignment. Only a site that had begun its

@@ -16,6 +16,7 @@ import { hasAcknowledged, itemOf } from "../facts/evidence.ts";
 const OF_MEMBER: (keyof FleetMember)[] = ["site", "assigned"];
 const OF_SITE: (keyof Site)[] = [
   "report",
+  "awaitsFirstReport",
   "boot",
   "boots",
   "commits",

@@ -1,8 +1,8 @@
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
 import { unhealthyObjects } from "../../../shared/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
-import { causeOfFailure, unhealthyObjectOf } from "../../fleet/unhealthy-object.ts";
 import { assignmentOfRun, failureOf, hasBegun, isUpdating, type SiteState } from "../facts/evidence.ts";
 import { repeatsFor } from "../model/purpose.ts";
 import type { EarlierTrouble, SiteProgress, SiteVerdict } from "../model/site-progress.ts";
@@ -53,7 +53,7 @@ function troubleInEarlierRun({ member }: SiteState, { run, facts }: SiteContext)
 
 function presentTrouble(item: ReportItem, known: EarlierTrouble | undefined): EarlierTrouble | undefined {
   const objects = unhealthyObjects(item);
-  const workload = objects === 0 ? undefined : unhealthyObjectOf(item);
+  const workload = objects === 0 ? undefined : item.unhealthy;
   if (workload === undefined) return undefined;
   const { digest } = item;
   const isKnown = known?.digest === digest && known.workload === workload && known.objects === objects;
@@ -62,7 +62,7 @@ function presentTrouble(item: ReportItem, known: EarlierTrouble | undefined): Ea
 
 /**
  * Says whether nothing fails at the site but the workload that was unhealthy before. The answer is
- * `unknown` while a site has given the version up, and its explanation has not arrived.
+ * `unknown` until a report has said what is unhealthy, or what made the site give the version up.
  */
 export function isSameTrouble(
   trouble: EarlierTrouble,
@@ -72,13 +72,15 @@ export function isSameTrouble(
 ): boolean | "unknown" {
   const { item } = site;
   if (item === undefined || outcome === "succeeded") return false;
+  const isShort = site.member.site.report?.isShort === true;
   if (isReportOf(item, sent)) {
     const isUnhealthy = item.objects !== undefined && item.objects.healthy < item.objects.total;
-    return isUnhealthy && !trouble.hasSpread && unhealthyObjectOf(item) === trouble.workload;
+    if (!isUnhealthy || trouble.hasSpread) return false;
+    return isShort && item.unhealthy === undefined ? "unknown" : item.unhealthy === trouble.workload;
   }
   if (code !== "unhealthy" || (outcome !== "failed" && outcome !== "reverted")) return false;
-  const cause = causeOfFailure(site.member.site, item, sent.digest);
-  if (cause === undefined) return "unknown";
+  const { failed } = item;
+  if (failed?.digest !== shortenDigest(sent.digest) || (isShort && failed.unhealthy === undefined)) return "unknown";
   // If a site gives up before its deadline, its other workloads may only have been starting.
-  return !(trouble.hasSpread === true && cause.isLate) && cause.unhealthy === trouble.workload;
+  return !(trouble.hasSpread === true && failed.isLate === true) && failed.unhealthy === trouble.workload;
 }

@@ -116,8 +116,7 @@ export function askAgain(verb: "retry" | "redeploy", site: SiteState, facts: Bun
   if (verb === "retry" ? !isFailed : isDeployed) return null;
   const reported = member.site.report?.body.record ?? 0;
   if (reported > record) return { refusal: `${id} has site record ${reported}, which this hub has not read yet` };
-  // A retry is sent only after a failure. An agent before 0.4.0 would use an earlier retry to start
-  // the version again when it fails.
+  // A retry allows one more attempt at a version that has failed, so it needs a failure.
   const isRetry = isFailed || hasFailed(site, { ...sent, record });
   const again = {
     run: sent.run,

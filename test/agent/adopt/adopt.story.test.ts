@@ -144,7 +144,7 @@ it("says why the folder did not get to the agent", async () => {
   const undo = new Undo();
   onTestFinished(() => undo.all());
   const old = join(releasedPrograms("0.2.0", undo), "skerry-agent.js");
-  expect(await adoptInPod(inPod(old))).toEqual(failure(1, "older than 0.3.0"));
+  expect(await adoptInPod(inPod(old))).toEqual(failure(1, "too old to know the option --stdin"));
   onTestFinished(tryLockFile(join(site.dataDir, "adopt/copy.lock")) as () => void);
   expect(await adoptInPod(inPod(MAIN))).toEqual(failure(1, "another `adopt` is running"));
   expect(await command([folder, "--kubeconfig", "unused"], { PATH: folder })).toEqual(failure(1, "cannot start tar"));

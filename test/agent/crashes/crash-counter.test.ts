@@ -4,9 +4,8 @@ import { describe, expect, it } from "vitest";
 import * as z from "zod/mini";
 import { CrashCounter } from "../../../agent/crashes/crash-counter.ts";
 import { type CrashFile, crashFile } from "../../../agent/crashes/crash-file.ts";
-import { isEventForHub } from "../../../agent/hub-link/for-hub.ts";
 import { newCounters } from "../../../agent/status/counters.ts";
-import type { BundleState, EventAudience } from "../../../agent/store/store.ts";
+import type { BundleState } from "../../../agent/store/store.ts";
 import { reportedCrashes } from "../../../shared/messages/crashes.ts";
 import type { NewEvent } from "../../../shared/messages/event.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -27,7 +26,7 @@ function fileInMemory(): CrashFile {
 
 /** A site with the bundle pos. Times are in seconds. */
 function countingSite(file = fileInMemory()) {
-  const seen = { writes: 0, changes: 0, events: [] as (NewEvent & EventAudience)[] };
+  const seen = { writes: 0, changes: 0, events: [] as NewEvent[] };
   const site = { isSynced: true, canCount: true, countsJobs: false };
   let clock = new FakeClock(Date.parse("2027-01-04T08:00:00Z"));
   let state: BundleState;
@@ -288,16 +287,15 @@ it("a crash each second causes a report and a write each minute, and an event ea
   expect(shop.seen.events).toMatchObject([event, event]);
 });
 
-it("the event of a failed Job is only for hubs that know such failures", () => {
+it("a failed Job has an event, as a crash has", () => {
   const shop = countingSite();
   shop.site.countsJobs = true;
   shop.run(1);
   shop.crash();
   shop.failJob();
   shop.pass(60);
-  const at = (hub: string) => shop.seen.events.filter((event) => isEventForHub(event, hub)).map(({ object }) => object);
-  expect(at("0.7.0")).toEqual(["apps/v1 Deployment shop/till"]);
-  expect(at("0.8.0")).toEqual(["apps/v1 Deployment shop/till", "batch/v1 CronJob shop/report"]);
+  const objects = shop.seen.events.map(({ object }) => object);
+  expect(objects).toEqual(["apps/v1 Deployment shop/till", "batch/v1 CronJob shop/report"]);
 });
 
 it("an idle day causes no report, and one write an hour", () => {

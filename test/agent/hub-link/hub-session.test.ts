@@ -32,19 +32,7 @@ describe("on a connection", () => {
       ["up/hello", false],
       ["up/report", false],
     ]);
-    expect(said[1]?.body).toEqual({ boot: BOOT, agent: "0.1.0", report: 0, event: 0, root: 1, record: 1 });
-  });
-
-  it("the site reports its images only after the hub of this connection has announced its version", async () => {
-    const images = [{ bundle: "pos", digest: "0".repeat(32), state: "downloading" as const, message: "till:2" }];
-    const send = () => site.talk.sendReport({ ...reportWith(), images }, HOUR);
-    await site.talk.onConnect();
-    await send();
-    site.hear("down/ask", { id: "announce", deadline: "2026-11-02T08:01:00Z", what: "announce", hub: "0.3.0" });
-    await send();
-    await site.talk.onConnect();
-    await send();
-    expect(site.said("up/report").map(({ body }) => body["images"])).toEqual([undefined, images, undefined]);
+    expect(said[1]?.body).toEqual({ boot: BOOT, agent: "0.13.0", report: 0, event: 0, root: 1, record: 1 });
   });
 
   it("the site relies on news only from a hub that has announced its version on this connection", async () => {

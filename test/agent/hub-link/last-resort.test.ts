@@ -121,9 +121,11 @@ test("an answer from a cache is refused", async () => {
   expect(events.connects()).toBe(0);
 });
 
-test("a site says that a released hub needs a WebSocket", async () => {
+test("a site names the status with which its plain HTTPS requests are refused", async () => {
   const { events } = await siteBehind(async () => ({ status: 401, body: Buffer.alloc(0) }));
-  await waitFor(() => expect(events.ends()[1]).toContain("hubs before 0.6.0 need a WebSocket"));
+  await waitFor(() =>
+    expect(events.ends()[1]).toContain("a plain HTTPS request to the hub is answered with status 401"),
+  );
 });
 
 test("a site learns why the hub refuses it", async () => {

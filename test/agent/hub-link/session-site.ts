@@ -67,7 +67,7 @@ export function talkingSite({
     log: quiet,
     sender: { fleet: "shops", site: "s-1", key: keys.report, format: "deflate" },
     boot,
-    agent: "0.1.0",
+    agent: "0.13.0",
     trust: () => trust,
     onChange: () => {
       counts.changes += 1;

@@ -193,7 +193,7 @@ it("gives the Job of `install --k3s` the folders of the node only with --images"
   expect(JSON.stringify(await podOf())).not.toMatch(/--images|hostPath/);
 });
 
-it("turns the network settings of a join file into variables, so that older agents can read the file", () => {
+it("turns the network settings of a join file into variables", () => {
   const { folder } = nodeWith({ "join.yaml": JSON.stringify({ ...JOIN_FILE, network: { keepalive: "20s" } }) });
   const { text, variables } = splitJoinFile(join(folder, "join.yaml"), { options: {}, env: {} });
   expect([parse(text), variables]).toEqual([JOIN_FILE, { SKERRY_KEEPALIVE: "20s" }]);

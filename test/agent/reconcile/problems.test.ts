@@ -1,5 +1,4 @@
 import { expect, onTestFinished, test } from "vitest";
-import { reportForHub } from "../../../agent/hub-link/for-hub.ts";
 import type { UnnumberedReport } from "../../../agent/hub-link/report.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { isHealthy, report } from "../../../shared/messages/report.ts";
@@ -69,8 +68,7 @@ test("the report names a full disk until there is room, and an older hub sees no
   site.cache.nextReportNumber();
   const full = await nextReport();
   expect(full.problem).toEqual({ kind: "storage", message: expect.stringContaining("the disk is full") });
-  expect([full, reportForHub(full, null)].map(({ items }) => items.map(isHealthy))).toEqual([[true], [false]]);
-  expect(reportForHub(full, null)).not.toHaveProperty("problem");
+  expect(full.items.map(isHealthy)).toEqual([true]);
   disk.isFull = false;
   await waitFor(async () => expect((await nextReport()).problem).toBeUndefined());
 });

@@ -75,24 +75,17 @@ it("a set echoes the boot nonce of a site whose clock may be wrong, also after a
   expect(hub.sets.get("s-1")?.set.boot).toBe("00000000000000bb");
 });
 
-it("only agents from 0.3.0 on are told of an emergency, also when a site goes back to an older one", () => {
+it("a site is told of an emergency", () => {
   const scenario = updating("  lane: emergency", "approve bob now; approve carol now");
-  const marks = ["0.1.0", "0.2.0", "dev", "0.3.0", "0.10.0", "0.2.0"].map((agent) => {
-    scenario.hub.changeSite("s-1", {}, { agent });
-    scenario.hub.turn();
-    return validate(assignmentSet, scenario.hub.sets.get("s-1")?.set, "set").items[0]?.emergency;
-  });
-  expect(marks).toEqual([undefined, undefined, undefined, true, true, undefined]);
+  expect(validate(assignmentSet, scenario.hub.sets.get("s-1")?.set, "set").items[0]?.emergency).toBe(true);
 });
 
-it("only agents from 0.5.0 on are told when their window closes", () => {
+it("a site is told when its window closes, and a site whose agent is too old gets no substitute", () => {
   const scenario = updating('  windows: [{ cron: "0 0 * * *", for: 2h, zone: UTC }]');
-  const deadlines = ["0.4.0", "0.5.0", "0.4.0"].map((agent) => {
-    scenario.hub.changeSite("s-1", {}, { agent });
-    scenario.hub.turn();
-    return scenario.hub.itemOf("s-1")?.notAfter;
-  });
-  expect(deadlines).toEqual([undefined, "1970-01-01T02:00:00Z", undefined]);
+  expect(scenario.hub.itemOf("s-1")?.notAfter).toBe("1970-01-01T02:00:00Z");
+  scenario.hub.changeSite("s-1", {}, { agent: "0.4.0" });
+  scenario.hub.turn();
+  expect(scenario.hub.itemOf("s-1")?.notAfter).toBe("1970-01-01T02:00:00Z");
 });
 
 it("a site reports often until the gate of its wave has passed", () => {

@@ -28,7 +28,7 @@ beforeEach(async () => {
   onMessage.mockReset().mockResolvedValue(undefined);
   onViolation.mockReset();
   const options = { host: "127.0.0.1", port: 0, fleet: "harbour", isKnownSite: () => true, log: quiet };
-  bus = await embeddedBroker({ ...options, proofs, requiresProof: true }, { onMessage, onViolation });
+  bus = await embeddedBroker({ ...options, proofs }, { onMessage, onViolation });
 });
 
 afterEach(async () => {
@@ -96,25 +96,21 @@ it("the connection that a site replaces is closed, and the site does not count a
   expect(delivered()).toEqual(["online", "online"]);
 });
 
-it("names the connected sites that came without a proof, where none is required", async () => {
-  const options = { host: "127.0.0.1", port: 0, fleet: "harbour", isKnownSite: () => true, log: quiet };
-  await bus.close();
-  bus = await embeddedBroker({ ...options, proofs }, { onMessage, onViolation });
-  await connected();
+it("the port without TLS refuses a wrong password, and a site without one", async () => {
+  expect((await connected("wrong")).bytes().at(-1)).toBe(4);
+  const client = await raw(bus.url);
+  clients.push(client);
+  client.send(connectPacket("pos-1", { will: { topic: PRESENCE, payload: "offline" } }));
+  await waitFor(() => expect(client.types()).toEqual([CONNACK]));
+  expect(client.bytes().at(-1)).toBe(4);
+  expect(onViolation.mock.calls.at(-1)?.[0].message).toContain("connects without a password; upgrade its agent");
   expect(bus.connections()).toEqual(new Map());
-  const client = await connected("wrong");
-  expect(bus.connections()).toEqual(new Map([["pos-1", null]]));
-  client.socket.destroy();
-  await waitFor(() => expect(bus.connections()).toEqual(new Map()));
 });
 
 it("refuses a site that must wait with a code of its own, which only the site learns", async () => {
   const options = { host: "127.0.0.1", port: 0, fleet: "harbour", isKnownSite: () => true, log: quiet };
   await bus.close();
-  bus = await embeddedBroker(
-    { ...options, proofs, requiresProof: true, mustWait: () => true },
-    { onMessage, onViolation },
-  );
+  bus = await embeddedBroker({ ...options, proofs, mustWait: () => true }, { onMessage, onViolation });
   expect((await connected()).bytes().at(-1)).toBe(2);
   expect(onViolation).not.toHaveBeenCalled();
   expect((await connected("wrong")).bytes().at(-1)).toBe(4);

@@ -74,3 +74,33 @@ test("after a crash of the broker, a site counts as connected only when the hub 
   await waitFor(() => expect(broker.published).toContain("skerry/1/shops/s-2/down/hello"));
   expect(bus.failure()).toBeNull();
 });
+
+test("messages are acknowledged in the order of their arrival, and only once they are stored", async () => {
+  const acknowledged: (number | undefined)[] = [];
+  const server = createServer((socket) => {
+    const packets = parser().on("packet", ({ cmd, messageId = 0 }) => {
+      if (cmd === "connect") socket.write(generate({ cmd: "connack", returnCode: 0, sessionPresent: true }));
+      if (cmd === "puback") acknowledged.push(messageId);
+      if (cmd !== "subscribe") return;
+      socket.write(generate({ cmd: "suback", messageId, granted: [1, 1] }));
+      const message = { cmd: "publish", payload: "", qos: 1, dup: false, retain: false } as const;
+      for (const number of [1, 2, 3, 4])
+        socket.write(generate({ ...message, messageId: number, topic: `skerry/1/shops/s-${number}/up/report` }));
+    });
+    socket.on("error", () => {}).on("data", (data: Buffer) => packets.parse(data));
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const url = `mqtt://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const finishStoring = new Map<string, () => void>();
+  const onMessage = ({ client }: { client: string }) => new Promise<void>((done) => finishStoring.set(client, done));
+  const parts = { fleet: "shops", sites: () => [], isOnline: () => true, random: () => 0.5, log: quiet };
+  const bus = externalBroker({ ...parts, url, clock: new FakeClock(0) }, { onMessage, onViolation: () => {} });
+  onTestFinished(() => (server.close(), bus.close()));
+  await waitFor(() => expect(finishStoring.size).toBe(4));
+
+  for (const site of ["s-4", "s-2", "s-1"]) finishStoring.get(site)?.();
+  await waitFor(() => expect(acknowledged.length).toBeGreaterThanOrEqual(2));
+  expect(acknowledged).toEqual([1, 2]);
+  finishStoring.get("s-3")?.();
+  await waitFor(() => expect(acknowledged).toEqual([1, 2, 3, 4]));
+});

@@ -161,7 +161,7 @@ describe("the blame", () => {
     expect(lab.listed()[0]?.next).toMatch(/^Release a fix\. Sites cannot roll back, because a floor/);
   });
 
-  test("counts a site with an older agent as unknown, and not as free of crashes", async () => {
+  test("counts a site that cannot count as unknown, and not as free of crashes", async () => {
     const lab = await CrashLab.counting((each) => {
       for (const id of ["s-4", "s-5"]) each.site(id).crashesOf = () => undefined;
     });
@@ -171,7 +171,7 @@ describe("the blame", () => {
     expect(lab.listed()[0]?.words).toMatch(/The crashes of 2 further sites are unknown\.$/);
   });
 
-  test("does not rest on the one site that has a new agent", async () => {
+  test("does not rest on the one site that counts", async () => {
     const lab = await CrashLab.counting((each) => {
       for (const id of ALL.slice(1)) each.site(id).crashesOf = () => undefined;
     });
@@ -204,7 +204,7 @@ describe("an entry", () => {
     const [before] = lab.listed();
     for (const id of ALL) {
       lab.site(id).crashesOf = () => undefined;
-      await lab.site(id).hello({ agent: "0.7.0" });
+      await lab.site(id).hello({ agent: "0.12.0" });
     }
     await lab.pass(1);
     expect(lab.listed()).toEqual([before]);
@@ -349,7 +349,7 @@ describe("failed Jobs", () => {
     expect(lab.verdicts()).toEqual(["1.0.0 blamed"]);
   });
 
-  test("are unknown with an older agent, and are shown but blame nothing after its upgrade", async () => {
+  test("are unknown until a site counts them, and are then shown but blame nothing", async () => {
     const lab = await CrashLab.counting();
     await lab.release("1.1.0", PAUSING);
     expect(lab.row("s-1")?.bundles[0]?.crashes).toEqual({ total: 0, lastDay: 0, containersOnly: true });

@@ -22,6 +22,7 @@ import type { ReportedSuspension } from "../../../shared/messages/suspension.ts"
 import type { Clock } from "../../../shared/ports.ts";
 import { type VerifiedAssignment, verifyAssignment } from "../../../shared/verify/assignment.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
+import { VERSION } from "../../../shared/version.ts";
 import { FakeBundle, type SiteFacts } from "./fake-bundle.ts";
 
 export const FLEET = "shops";
@@ -141,7 +142,7 @@ export class FakeSite {
     const { boot } = this;
     return this.say("up/hello", {
       boot,
-      agent: "0.1.0",
+      agent: VERSION,
       ...assignment,
       report: 0,
       event: 0,

@@ -56,7 +56,7 @@ test("a presence message is visible at once, without a commit", async () => {
 });
 
 const REPORT = topicOf(FLEET, "s-1", "up/report");
-const HELLO = { boot: "0".repeat(16), agent: "0.1.0", report: 0, event: 0, root: 1, record: 1 };
+const HELLO = { boot: "0".repeat(16), agent: "0.12.0", report: 0, event: 0, root: 1, record: 1 };
 
 test.each([
   {
@@ -117,11 +117,11 @@ test.each([
     }),
   },
   {
-    name: "with a key that nobody knows",
+    name: "with a field of the wrong type",
     code: "schema",
     message: () => ({
       topic: topicOf(FLEET, "s-1", "up/hello"),
-      frame: lab.site("s-1").frame("up/hello", { ...HELLO, admin: true }),
+      frame: lab.site("s-1").frame("up/hello", { ...HELLO, report: "all" }),
     }),
   },
 ])("a message $name is refused as $code, reported once, and changes nothing", async ({ code, message }) => {

@@ -14,24 +14,29 @@ beforeEach(async () => {
 
 afterEach(() => lab.end());
 
-test("a site that knows the question is asked for its objects, and an old one is not", async () => {
+test("a site is asked for its objects, unless its agent is too old", async () => {
   const [site, old] = [lab.site("s-1"), lab.site("s-2")];
-  await site.hello({ agent: "0.2.0" });
-  await old.hello({ agent: "0.1.0" });
+  await site.hello({ agent: "0.12.0" });
+  await old.hello({ agent: "0.11.0" });
   await lab.settle();
   site.answerTo = ({ id }) => ({ id, boot: site.boot, objects });
   const answers = Promise.all([lab.hub.objects("s-1"), lab.hub.objects("s-1"), lab.hub.objects("s-2")]);
   await lab.settle();
   const known = { objects, at: lab.clock.now() };
-  expect(await answers).toEqual([known, known, { missing: expect.stringContaining("upgrade it to 0.2.0") }]);
-  expect([site.questions.map(({ what }) => what), old.questions]).toEqual([["objects"], []]);
+  expect(await answers).toEqual([known, known, { missing: expect.stringContaining("upgrade it to 0.12.0") }]);
+  const asked = [site, old].map(({ questions }) =>
+    questions.map(({ what }) => what).filter((what) => what !== "announce"),
+  );
+  expect(asked).toEqual([["objects"], []]);
 });
 
-test("the hub announces its version only to agents that know this message", async () => {
-  await lab.site("s-1").hello({ agent: "0.3.0" });
-  await lab.site("s-2").hello({ agent: "0.2.0" });
+test("the hub announces its version after each hello, also to an agent that is too old", async () => {
+  const sites = [lab.site("s-1"), lab.site("s-2")];
+  for (const site of sites) site.questions.length = 0;
+  await lab.site("s-1").hello();
+  await lab.site("s-2").hello({ agent: "0.11.0" });
   await lab.settle();
-  expect([lab.site("s-1").questions, lab.site("s-2").questions]).toMatchObject([[{ what: "announce" }], []]);
+  expect(sites.map(({ questions }) => questions)).toMatchObject([[{ what: "announce" }], [{ what: "announce" }]]);
 });
 
 test("the hub remembers when a site connected and went away, also over its own restart", async () => {

@@ -101,21 +101,17 @@ test("the newest head is sent to sites with an older one, and an older head is r
   expect(relayedTo("s-1")).toEqual([]);
 });
 
-test("a new version is told once, to the sites that may run it and know this message", async () => {
-  lab.addSite("s-3", { ring: "lab" });
+test("a new version is told once, to the sites that may run it", async () => {
   publishRecord("s-2", 2);
   await lab.pass(6);
-  await lab.site("s-1").hello({ agent: "0.3.0" });
-  await lab.site("s-2").hello({ agent: "0.3.0" });
-  await lab.site("s-3").hello({ agent: "0.2.0" });
   const told = async () => {
     await lab.pass(6);
-    return ["s-1", "s-2", "s-3"].map((id) => lab.site(id).news);
+    return ["s-1", "s-2"].map((id) => lab.site(id).news);
   };
   lab.publish(1);
-  expect(await told()).toEqual([1, 0, 0]);
+  expect(await told()).toEqual([1, 0]);
   publishRoot(2);
-  expect(await told()).toEqual([1, 0, 0]);
+  expect(await told()).toEqual([1, 0]);
   lab.publish(2);
-  expect(await told()).toEqual([2, 0, 0]);
+  expect(await told()).toEqual([2, 0]);
 });

@@ -10,7 +10,7 @@ const SECOND = "00000000000000bb";
 const AT = "2026-11-02T08:00:00Z";
 
 function hello(boot = FIRST): SiteMessage {
-  return { kind: "hello", body: { boot, agent: "0.1.0", report: 0, event: 0, root: 1, record: 1 } };
+  return { kind: "hello", body: { boot, agent: "0.12.0", report: 0, event: 0, root: 1, record: 1 } };
 }
 
 function body(number: number, boot = FIRST): Report {
@@ -54,7 +54,7 @@ it("a site changes with its messages", () => {
   expect(after([hello(), report(1), events([1, 2]), answer(), report(2)])).toEqual({
     id: "s1",
     boot: FIRST,
-    agent: "0.1.0",
+    agent: "0.12.0",
     heardAt: 5_000,
     presence: "online",
     report: { body: body(2), at: 5_000 },
@@ -177,7 +177,12 @@ describe("explanations of refusals", () => {
 describe("a hello", () => {
   it("with another boot nonce is a restart, and nothing is lost", () => {
     const before = after([hello(), report(4), events([6])]);
-    expect(applyMessage(before, hello(SECOND), 9_000)).toEqual({ ...before, boot: SECOND, heardAt: 9_000 });
+    expect(applyMessage(before, hello(SECOND), 9_000)).toEqual({
+      ...before,
+      awaitsFirstReport: true,
+      boot: SECOND,
+      heardAt: 9_000,
+    });
   });
 });
 

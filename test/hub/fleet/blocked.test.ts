@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { reportForHub } from "../../../agent/hub-link/for-hub.ts";
 import { buildReport } from "../../../agent/hub-link/report.ts";
 import { waitingReason } from "../../../agent/hub-link/waiting-on.ts";
 import { decide } from "../../../agent/target/decide.ts";
@@ -23,7 +22,7 @@ import {
 } from "../../agent/target/sample.ts";
 
 /** The report that follows from the agent's own decision. `words` null: the bundle does not run. */
-function reportOf(words: SiteWords | null, desired: DesiredState, hub: string, number = 1): Report {
+function reportOf(words: SiteWords | null, desired: DesiredState, number = 1): Report {
   const bundleState = words && holdOf(words);
   const marks = words && marksOf(words);
   const decision = decide({ ...siteAt(), desired, bundleState, versionMarks: marks, progress: attemptOf({}) });
@@ -44,7 +43,7 @@ function reportOf(words: SiteWords | null, desired: DesiredState, hub: string, n
     prepared: [],
     decisions: [{ bundle: "pos", desired, decision }],
   });
-  return { ...reportForHub(report, hub), number };
+  return { ...report, number };
 }
 
 const after = (body: Report, site = newSite("s-1")) => applyMessage(site, { kind: "report", body }, NOW);
@@ -54,7 +53,7 @@ const RUNS = { runs: "committed v1" };
 const PACED = assignmentOf("v2", onDisk("v2", "paced"));
 const disk = (more: Parameters<typeof onDisk>[2]) => assignmentOf("v2", onDisk("v2", "ready", more));
 
-describe.each(["0.4.0", "0.3.0"])("from a report in the form of %s, the hub knows", (form) => {
+describe("from a report, the hub knows", () => {
   it.each([
     ["a signed delay", PACED, { kind: "waits", reason: "rushed", code: "rushed", until: SINCE }],
     ["a missing bundle", disk({ lacks: "needs db" }), { kind: "waits", code: "requires", message: "needs db" }],
@@ -63,47 +62,33 @@ describe.each(["0.4.0", "0.3.0"])("from a report in the form of %s, the hub know
     ["a wrong value", assignmentOf("v2", onDisk("v2", "unfit")), { kind: "refuses", reason: "content" }],
     ["a missing download", assignmentOf("v2", null), { kind: "passes", reason: "not-on-disk" }],
   ])("%s", (_, desired, expected) => {
-    expect(obstacle(after(reportOf(RUNS, desired, form)))).toMatchObject(expected);
+    expect(obstacle(after(reportOf(RUNS, desired)))).toMatchObject(expected);
   });
 
   it("that the version failed there before another one did", () => {
-    const report = reportOf({ runs: "reverted v1", failed: ["v2", "v3"] }, assignmentOf("v2"), form);
+    const report = reportOf({ runs: "reverted v1", failed: ["v2", "v3"] }, assignmentOf("v2"));
     expect(obstacle(after(report))).toMatchObject({ kind: "refuses", reason: "failed-before" });
     expect(report.items[0]?.failed).toMatchObject({ digest: version("v2").digest.slice(0, 32), code: "unhealthy" });
   });
 
   it("nothing about an assignment that the site has not acknowledged", () => {
-    const site = after(reportOf(RUNS, PACED, form));
+    const site = after(reportOf(RUNS, PACED));
     expect(obstacleOf(site, "pos", { ...version("v2"), introduced: [1, 5] })).toBeNull();
   });
 
   it("that the reason has ended", () => {
-    const site = after(reportOf(RUNS, PACED, form));
-    expect(obstacle(after(reportOf({ runs: "applying v2", committed: "v1" }, PACED, form, 2), site))).toBeNull();
+    const site = after(reportOf(RUNS, PACED));
+    expect(obstacle(after(reportOf({ runs: "applying v2", committed: "v1" }, PACED, 2), site))).toBeNull();
   });
 });
 
-it("a refusal that nothing ends is also in the list that all hubs read, and a wait is not", () => {
-  const refused = (desired: DesiredState) => reportOf(RUNS, desired, "0.1.0").refused?.map(({ code }) => code);
+it("a refusal that nothing ends is also in the list `refused`, and a wait is not", () => {
+  const refused = (desired: DesiredState) => reportOf(RUNS, desired).refused?.map(({ code }) => code);
   expect(refused(assignmentOf("v2", onDisk("v2", "elsewhere")))).toEqual(["scope"]);
   expect([refused(PACED), refused(disk({ claimed: "passing" }))]).toEqual([undefined, undefined]);
 });
 
 it("a site says that it waits also before its first version", () => {
-  expect(obstacle(after(reportOf(null, PACED, "0.4.0")))).toMatchObject({ kind: "waits", reason: "rushed" });
-  expect(obstacle(after(reportOf(null, PACED, "0.4.0")), "v3")).toBeNull();
-});
-
-it("an older agent says that in an event, which counts until the bundle runs", () => {
-  const digest = version("v2").digest.slice(0, 32);
-  const words = "requires: needs db 2.0.0 or newer, no version of it is committed here";
-  const events = [{ number: 1, at: SINCE, kind: "refused", bundle: "pos", digest, code: "requires", words } as const];
-  const told = applyMessage(
-    after(reportOf(null, PACED, "0.3.0")),
-    { kind: "event", body: { boot: BOOT, events } },
-    NOW,
-  );
-  const later = after(reportOf(null, PACED, "0.3.0", 2), told);
-  expect([obstacle(told)?.reason, obstacle(later)?.reason]).toEqual(["requires", "requires"]);
-  expect(obstacle(after(reportOf({ runs: "applying v2", committed: "none" }, PACED, "0.3.0", 3), later))).toBeNull();
+  expect(obstacle(after(reportOf(null, PACED)))).toMatchObject({ kind: "waits", reason: "rushed" });
+  expect(obstacle(after(reportOf(null, PACED)), "v3")).toBeNull();
 });

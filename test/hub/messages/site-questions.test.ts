@@ -11,7 +11,7 @@ function lab() {
   const clock = new FakeClock(NOW);
   const asked: { site: string; id: string }[] = [];
   const questions = new SiteQuestions({ clock, ask: (question) => asked.push(question) });
-  const site = (more: Partial<Site> = {}): Site => ({ ...siteOf("s-1").site, agent: "0.2.0", ...more });
+  const site = (more: Partial<Site> = {}): Site => ({ ...siteOf("s-1").site, ...more });
   const answerLast = () => questions.onAnswers([{ site: "s-1", body: { id: asked.at(-1)?.id ?? "", boot, objects } }]);
   return { clock, asked, questions, site, answerLast };
 }
@@ -45,7 +45,7 @@ it("a slow site gets a clear answer, and can be asked again", async () => {
 it.each<[string, Partial<Site>, string]>([
   ["offline", { presence: "offline" }, "the site is offline, last heard 2026-11-02T07:59:59Z"],
   ["never connected", { heardAt: 0, agent: null }, "the site has never connected"],
-  ["an old agent", { agent: "0.1.0" }, "agent 0.1.0 cannot list its objects: upgrade it to 0.2.0"],
+  ["an old agent", { agent: "0.11.0" }, "its agent 0.11.0 is too old: upgrade it to 0.12.0 or newer"],
 ])("%s: the site is not asked", async (_case, more, missing) => {
   const { asked, questions, site } = lab();
   expect(await questions.objects(site(more))).toEqual({ missing });

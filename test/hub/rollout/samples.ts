@@ -3,7 +3,6 @@ import { rememberHealthyTime } from "../../../hub/fleet/healthy-time.ts";
 import { rememberOutages } from "../../../hub/fleet/outages.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { rememberTrouble } from "../../../hub/fleet/trouble-record.ts";
-import { withBlockCodes } from "../../../hub/old-releases/old-agents.ts";
 import { factsOfBundle, type HubFacts } from "../../../hub/rollout/facts/bundle-facts.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { type RunOrder, startRun } from "../../../hub/rollout/requests/start-run.ts";
@@ -115,8 +114,7 @@ export function reportOf(item: Partial<ReportItem>, assignment: [number, number]
   };
 }
 
-export function withReport(member: FleetMember, report: Report, at: number): FleetMember {
-  const body = withBlockCodes(report);
+export function withReport(member: FleetMember, body: Report, at: number): FleetMember {
   const known = rememberCommits(rememberHealthyTime(rememberOutages(member.site, body, at), body), body);
   return { ...member, site: rememberTrouble({ ...known, heardAt: at, report: { body, at } }, member.site, at) };
 }

@@ -1,7 +1,7 @@
 import { load } from "js-yaml";
-import { describeCause } from "../../../agent/observe/describe-cause.ts";
 import { summariseHealth } from "../../../agent/observe/observe-object.ts";
 import type { Revision } from "../../../agent/store/store.ts";
+import { type FleetMember } from "../../../hub/fleet/site.ts";
 import { isFinal, type Run } from "../../../hub/rollout/model/run.ts";
 import type { RolloutChange } from "../../../hub/rollout/requests/apply-file.ts";
 import { applyVerb } from "../../../hub/rollout/requests/apply-verb.ts";
@@ -38,7 +38,7 @@ import { ScenarioSite } from "./scenario-site.ts";
  *                           lost (the report does not reach the hub)
  *                           sick=NAME (the Deployment that is down), stopped=NAME (scaled to zero, with new Pods)
  *                           base=N (the site also runs the bundle `base`, of which so many objects are down)
- *  explain ID NAME [late]   the site's event says that this Deployment made the newest version fail; `late`: at the deadline
+ *  explain ID NAME [late]   the site's reports now say that this Deployment made the newest version fail; `late`: at the deadline
  *  prepared ID [CODE]       the site is ready, or why it is not
  *  downloading ID           the site acknowledges its set, and adds to its report that it waits for images
  *  disconnect ID            the broker reports that the site is gone
@@ -56,6 +56,8 @@ export class Scenario {
   /** Events of commands, which the next step prints. */
   #notices: string[] = [];
   /** The runs as the last step printed them. */
+  /** The keys are `site digest`. */
+  readonly #causes = new Map<string, { unhealthy: string; isLate?: true }>();
   readonly #printed = new Map<string, Run>();
 
   run(commands: string): string {
@@ -218,7 +220,8 @@ export class Scenario {
     const node = options["node"] === undefined ? {} : { awaitedNode: options["node"] };
     const { sick } = options;
     const items = site.item(Number(options["healthy"] ?? 0), Number(options["down"] ?? (sick === undefined ? 0 : 1)));
-    const waitingOn = sick === undefined ? {} : { waitingOn: unhealthyVerdict(sick).reason };
+    const waitingOn =
+      sick === undefined ? {} : { waitingOn: unhealthyVerdict(sick).reason, unhealthy: deploymentName(sick) };
     const stopped = { object: `apps/v1 Deployment shop/${options["stopped"]}`, replicas: 0, wanted: 2 };
     const scaled = "stopped" in options ? { scaled: [{ ...stopped, untested: true as const }] } : {};
     const base = "base" in options ? this.#baseItem(Number(options["base"])) : [];
@@ -232,7 +235,20 @@ export class Scenario {
       ...("held" in options && { held: "stock-taking" }),
     };
     const online = { ...member, site: { ...member.site, presence: "online" as const } };
-    this.hub.fleet.set(id, withReport(online, body, this.hub.now));
+    this.hub.fleet.set(id, this.#withCauses(withReport(online, body, this.hub.now)));
+  }
+
+  /** Until a site has explained a failure, its reports are short ones, which leave the cause out. */
+  #withCauses(member: FleetMember): FleetMember {
+    const { report } = member.site;
+    if (report === null) return member;
+    const items = report.body.items.map((item) => {
+      const cause = this.#causes.get(`${member.id} ${item.failed?.digest}`);
+      return item.failed === undefined ? item : { ...item, failed: { ...item.failed, ...cause } };
+    });
+    const whole = { body: { ...report.body, items }, at: report.at };
+    const isShort = items.some(({ failed }) => failed !== undefined && failed.unhealthy === undefined);
+    return { ...member, site: { ...member.site, report: isShort ? { ...whole, isShort } : whole } };
   }
 
   #baseItem(down: number): Report["items"] {
@@ -242,14 +258,10 @@ export class Scenario {
   }
 
   #explain([id = "", name = "", late]: string[]): void {
-    const member = this.hub.member(id);
-    const { reason } = unhealthyVerdict(name);
-    const message = late === undefined ? reason : `not healthy before the deadline: ${reason}`;
-    const problem = { kind: "crashed", container: name, message: CRASH } as const;
-    const verdict = { health: "failed", reason: `is not ready: ${CRASH}` } as const;
-    const words = describeCause(message, { name: deploymentName(name), problem, verdict }, []);
-    const refusals = [{ bundle: "pos", digest: shortDigest(this.#newestTarget().version), words }];
-    this.hub.fleet.set(id, { ...member, site: { ...member.site, refusals } });
+    const unhealthy = deploymentName(name);
+    const digest = shortDigest(this.#newestTarget().version);
+    this.#causes.set(`${id} ${digest}`, late === undefined ? { unhealthy } : { unhealthy, isLate: true });
+    this.hub.fleet.set(id, this.#withCauses(this.hub.member(id)));
   }
 
   #prepared([id = "", code]: string[]): void {

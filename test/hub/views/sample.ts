@@ -1,5 +1,4 @@
 import type { FleetMember, Site } from "../../../hub/fleet/site.ts";
-import { withBlockCodes } from "../../../hub/old-releases/old-agents.ts";
 import type { Blocker } from "../../../hub/rollout/facts/blockers.ts";
 import { ProgressMap } from "../../../hub/rollout/model/progress-map.ts";
 import { type Phase, type Run, UNTOUCHED } from "../../../hub/rollout/model/run.ts";
@@ -43,7 +42,7 @@ export function siteOf(
   const at = now - 1000;
   const since = formatTimestamp(now - 3_600_000);
   const objects = { total: 12, healthy: 12, drifted: 0 };
-  const body = withBlockCodes(reportOf({ since, healthyFor: 3600, objects, ...item }, [1, 1]));
+  const body = reportOf({ since, healthyFor: 3600, objects, ...item }, [1, 1]);
   const member = memberOf(id, more.labels ?? {});
   const { assigned } = more;
   return {

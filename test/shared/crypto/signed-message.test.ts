@@ -17,7 +17,6 @@ import { ed25519FromSeed, parsePrivateKey } from "../../../shared/crypto/ssh-pri
 import { formatPublicKey } from "../../../shared/crypto/ssh-public-key.ts";
 import { signedData } from "../../../shared/crypto/sshsig.ts";
 import { compressionDictionary } from "../../../shared/messages/compression-dictionary.ts";
-import { reportDelta } from "../../../shared/messages/report.ts";
 import { mayBeMisread } from "../../support/misread.ts";
 import { fc } from "../../support/property.ts";
 import { inflationBomb } from "./inflation-bomb.ts";
@@ -85,19 +84,6 @@ describe("the format", () => {
     expect(encode("7", "deflate")).toEqual(encode("7", "plain"));
     expect(encode(JSON_TEXT, "deflate").length).toBeLessThan(encode(JSON_TEXT, "plain").length);
     expect(encode(JSON_TEXT, "deflate")[0]).toBe(1);
-  });
-
-  it("keeps a delta of one bundle within 120 bytes", () => {
-    const head = '"at":"2026-11-21T06:58:12Z","base":{"number":811,"state":"a3f19b20"}';
-    const deltas = [
-      `{${head},"number":812}`,
-      `{${head},"items":[{"bundle":"pos","healthyFor":61}],"number":812}`,
-      `{${head},"items":[{"bundle":"pos","healthyFor":0,"since":"2026-11-21T06:58:12Z","state":"verifying"}],"number":812}`,
-    ];
-    for (const json of deltas) {
-      expect(reportDelta.safeParse(JSON.parse(json)).success).toBe(true);
-      expect(encode(json).length).toBeLessThanOrEqual(120);
-    }
   });
 
   it("keeps the proof in a hello within 370 bytes for one bundle", () => {

@@ -13,7 +13,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { assignmentSet } from "../../../shared/messages/assignment.ts";
 import { eventBatch } from "../../../shared/messages/event.ts";
 import { ack, hello } from "../../../shared/messages/protocol.ts";
-import { report, reportDelta } from "../../../shared/messages/report.ts";
+import { report } from "../../../shared/messages/report.ts";
 import { readYaml } from "../../../shared/yaml/read-yaml.ts";
 import { changedAt, isObject, type Place, places } from "./document-places.ts";
 
@@ -42,12 +42,14 @@ const FORMATS: Readonly<Record<string, Format>> = {
   site: format(siteRecord, all),
   assignment: format(assignmentSet, all),
   report: format(report, all),
-  delta: format(reportDelta, all),
   event: format(eventBatch, all),
   hello: format(hello, all),
   ack: format(ack, all),
   rollout: format(rolloutFile, all),
 };
+
+/** These messages only describe, so their reader drops what it does not know. */
+const TOLERANT: ReadonlySet<string> = new Set(["report", "event", "hello"]);
 
 const FOLDER = new URL("../../golden/documents/", import.meta.url);
 
@@ -101,9 +103,11 @@ describe.each(SAMPLES)("%s, %s", (kind, which) => {
     }
   });
 
-  it("is refused with an unknown key, with its name", () => {
+  it(TOLERANT.has(kind) ? "is read without an unknown key" : "is refused with an unknown key, with its name", () => {
     for (const place of found) {
-      if (place.sort === "object")
+      if (place.sort === "object" && TOLERANT.has(kind))
+        expect(validate(format.schema, withKey(value, place, "zzz"), "golden")).toEqual(value);
+      else if (place.sort === "object")
         expectNamed(format.schema, withKey(value, place, "zzz"), [...place.path, "zzz"], place.union);
       if (place.ruledKeys) expectNamed(format.schema, withKey(value, place, "!"), [...place.path, "!"], place.union);
     }

@@ -170,7 +170,6 @@ const OF_SITE: Events<TableSite> = {
   "drops the bundle": (site) => site.changeRecord({ bundles: [] }),
   "is retired": (site) => site.changeRecord({ retired: true }),
   "is deleted": ({ hub, id }) => hub.fleet.delete(id),
-  "has agent (.+)": (site, agent) => site.store({ agent }),
   "is cloned": (site) => site.store({ cloned: { since: 0, connectedAt: 0 } }),
   "is held": (site) => site.store({ hold: { who: "ada", reason: "sale", at: 0 } }),
   "is released": (site) => {
