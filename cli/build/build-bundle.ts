@@ -29,6 +29,7 @@ import { addPruneAnnotation, addRestartAnnotations } from "./content/add-annotat
 import { dropClusterNamespaces } from "./content/default-namespace.ts";
 import { withSharedFiles } from "./content/hotfix-files.ts";
 import type { ObjectFile } from "./content/manifests.ts";
+import { withPullPolicy } from "./content/pull-policy.ts";
 import { readContent } from "./content/read-content.ts";
 import { sourcePaths } from "./content/source-paths.ts";
 import { requireCommittedSources } from "./content/unread-files.ts";
@@ -36,10 +37,12 @@ import { type Variant, variantsToPatches } from "./content/variants.ts";
 import { combineErrors, ErrorList } from "./error-list.ts";
 import { positionInHistory, positionOfDraft, requireDelegation } from "./history-position.ts";
 import { phasesWithHooks } from "./hook-phases.ts";
+import { mayCutLink, withHubCheck } from "./hub-check.ts";
 import { pinImages, readLock, setImageTags } from "./images/lock-file.ts";
 import { markReruns } from "./job-reruns.ts";
 import { highestMinAgent, minAgentForKeys, minAgentForPatches } from "./min-agent.ts";
 import { addMoveAnnotations, checkMoves, movePatches } from "./moves.ts";
+import type { WrittenContent } from "./other-defaults.ts";
 import { readOverlays } from "./overlays.ts";
 import { withPortPatches } from "./port-patches.ts";
 import { checkCiphertext } from "./secrets/ciphertext.ts";
@@ -55,8 +58,7 @@ export interface BuiltBundle {
   files: { path: string; bytes: Uint8Array }[];
   /** Says where each of the `files` comes from. */
   sources: readonly ObjectFile[];
-  /** Has the files before the build added its defaults, and the settings that are defaults. */
-  written: { files: readonly ObjectFile[]; defaults: readonly string[] };
+  written: WrittenContent;
   /** Each warning begins with `file:line`. */
   warnings: string[];
 }
@@ -187,6 +189,9 @@ export async function tryBuild(
   warnings.push(...rendered.warnings);
   const history = await readHistory(source.name);
   warnings.push(...(await storageVersionWarnings(repository, history.versions[0], files)));
+  const checked = withHubCheck(source, policy);
+  const objects = files.map(({ object }) => object);
+  const needsHubCheck = checked !== null && (await mayCutLink(repository, objects, history.versions));
   const { commit } = repository;
   const manifest: BundleManifest = {
     fleet: root.fleet,
@@ -194,6 +199,7 @@ export async function tryBuild(
     ...(await errors.attempt(() => position(source, delegation, history, repository.committedAt), NO_POSITION)),
     createdAt: formatTimestamp(repository.committedAt * 1000),
     ...policy,
+    ...(needsHubCheck ? checked : {}),
     images: rendered.images,
     source: { repo: repositoryName(repository.origin), commit, path: folder.path, inputs: bundle.inputs },
     files: files.map(({ path, bytes }) => ({ path, sha256: sha256Hex(bytes), size: bytes.byteLength })),
@@ -208,7 +214,8 @@ export async function tryBuild(
   const asksForRestarts = source.restartOnChange && !source.defaults.includes("/restartOnChange");
   const asked = asksForRestarts ? addRestartAnnotations(compiled.files, bundle.overlays) : compiled.files;
   const plain = variantsToPatches(asked, bundle.variants ?? []).files;
-  const written = { files: [...plain, ...encrypted, ...ofSecrets.files], defaults: source.defaults };
+  const choices = checked === null ? [] : [checked, { health: policy.health, minAgent: policy.minAgent }];
+  const written = { files: [...plain, ...encrypted, ...ofSecrets.files], defaults: source.defaults, choices };
   return {
     built: { manifest, body, digest: sha256Hex(body), files: content, sources: files, written, warnings },
     faults,
@@ -221,7 +228,8 @@ export async function tryBuild(
  * version that another release of `skerry` has begun to sign.
  */
 function withDefaults(files: readonly ObjectFile[], source: BundleSource, overlays: readonly Overlay[]): ObjectFile[] {
-  return source.restartOnChange ? addRestartAnnotations(files, overlays) : [...files];
+  const annotated = source.restartOnChange ? addRestartAnnotations(files, overlays) : files;
+  return annotated.map((file) => withPullPolicy(file, source.policy.drift.ignore));
 }
 
 /** These results stand in for a part with errors, so that the other parts can still be checked. */

@@ -132,6 +132,7 @@ export const bundleSource = z.strictObject({
       deadline: z.optional(duration),
       rules: health.shape.rules,
       checks: health.shape.checks,
+      hubCheck: z.optional(z.boolean()),
     }),
   ),
   drift: z.optional(z.strictObject({ mode: z.optional(drift.shape.mode), ignore: drift.shape.ignore })),
@@ -209,6 +210,8 @@ export interface BundleSource {
   /** Names the bundle that receives all objects. */
   movesTo: string | undefined;
   restartOnChange: boolean;
+  /** If this is true, the build adds the `hub` check to a version that can cut the link. */
+  hubCheck: boolean;
   /** The keys are the names of Jobs. */
   rerunOnSecretChange: Readonly<Record<string, boolean>>;
   floor: string;
@@ -291,6 +294,7 @@ export function readBundleSource(text: string, file: string): BundleSource {
     movesTo: value.movesTo,
     rerunOnSecretChange: value.rerunOnSecretChange ?? {},
     restartOnChange,
+    hubCheck: value.health?.hubCheck ?? true,
     floor,
     from: value.from,
     epoch: value.epoch,

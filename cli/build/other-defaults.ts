@@ -9,6 +9,17 @@ import { jsonPointer } from "../../shared/documents/validate.ts";
 import { type Difference, differences, valueAt } from "../../shared/kubernetes/json-differences.ts";
 import type { Json, JsonObject } from "../../shared/kubernetes/kube-object.ts";
 import type { BuiltBundle } from "./build-bundle.ts";
+import type { ObjectFile } from "./content/manifests.ts";
+
+/** Tells what the sources say apart from what the build has filled in. */
+export interface WrittenContent {
+  /** These files lack what the build adds by default. */
+  files: readonly ObjectFile[];
+  /** Has the JSON pointer of each setting that bundle.yaml leaves to its default. */
+  defaults: readonly string[];
+  /** The build has chosen one of these parts of a manifest. */
+  choices: readonly Partial<BundleManifest>[];
+}
 
 export interface SignedContent {
   manifest: BundleManifest;
@@ -26,10 +37,15 @@ export function mayDifferOnlyInDefaults(built: BuiltBundle, signed: BundleManife
   const { manifest, written } = built;
   const isDefault = ({ path, before }: Difference): boolean =>
     written.defaults.includes(jsonPointer(path)) && equalJson(before, valueAt(trusted as JsonObject, path));
+  const isChoice = ({ path, before }: Difference): boolean =>
+    written.choices.some(
+      (choice) => String(path[0]) in choice && equalJson(before, valueAt(choice as JsonObject, path)),
+    );
   const settings = differences(signed as JsonObject, manifest as JsonObject).filter(
     ({ path }) => !NO_SETTINGS.has(String(path[0])),
   );
-  if (!settings.every(isDefault) || signed.files.length !== manifest.files.length) return false;
+  if (!settings.every((each) => isDefault(each) || isChoice(each)) || signed.files.length !== manifest.files.length)
+    return false;
   return signed.files.every((file, index) => {
     if (file.path !== manifest.files[index]?.path) return false;
     return equalJson(file, manifest.files[index]) || hasAdditions(built, file.path);

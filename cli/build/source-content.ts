@@ -12,8 +12,8 @@ export function contentAt(folder: BundleFolder): Promise<object | null> {
   return new ErrorList().attempt<object | null>(async () => {
     const { files, overlays, variants = [], source } = await readBundle(folder);
     const pinned = pinImages([...files, ...(await readEncryptedFiles(folder, source))], await readLock(folder));
-    const { policy, restartOnChange, rerunOnSecretChange, movesTo } = source;
+    const { policy, restartOnChange, hubCheck, rerunOnSecretChange, movesTo } = source;
     const objects = pinned.files.map(({ object }) => object);
-    return { objects, overlays, variants, policy, restartOnChange, rerunOnSecretChange, movesTo };
+    return { objects, overlays, variants, policy, restartOnChange, hubCheck, rerunOnSecretChange, movesTo };
   }, null);
 }

@@ -4,5 +4,3 @@ name: cert-manager
 version: 1.0.0
 content: { helm: cert-manager, values: values.yaml, namespace: cert-manager }
 scope: [{ sites: {} }]
-# A site rolls back if it no longer reaches the hub after an update.
-health: { checks: [{ name: link, hub: {} }] }

@@ -10,5 +10,3 @@ secrets: [secrets/grafana-admin.sops.yaml]
 # The chart puts the configuration of Alertmanager into a Secret. As it comes it has no password: with
 # one, write it as a sealed Secret and name that as alertmanager.alertmanagerSpec.configSecret.
 plainSecrets: [monitoring/alertmanager-kube-prometheus-stack-alertmanager]
-# A site rolls back if it no longer reaches the hub after an update.
-health: { checks: [{ name: link, hub: {} }] }

@@ -4,5 +4,3 @@ name: metrics-server
 version: 1.0.0
 content: { helm: metrics-server, namespace: kube-system }
 scope: [{ sites: {} }]
-# A site rolls back if it no longer reaches the hub after an update.
-health: { checks: [{ name: link, hub: {} }] }

@@ -20,6 +20,15 @@ const NAMED_IMAGES: Readonly<Record<string, string[]>> = {
 /** These charts look for an earlier password, unless they get the name of a Secret. */
 const WITH_LOOKUP: ReadonlySet<string> = new Set(["influxdb", "kube-prometheus-stack"]);
 
+/** An ordinary application must not roll back when the link of its shop drops. */
+const WITH_HUB_CHECK: ReadonlySet<string> = new Set([
+  "cert-manager",
+  "ingress-nginx",
+  "kube-prometheus-stack",
+  "metrics-server",
+  "traefik",
+]);
+
 let fleet: FleetFixture;
 beforeAll(async () => {
   vi.stubEnv("PATH", pathWithBuiltTools());
@@ -32,12 +41,13 @@ afterAll(async () => {
 });
 
 test.for(APPLICATIONS)("examples/%s builds as it stands", async (name, { skip }) => {
-  const { code, err } = await fleet.skerry("bundle", "build", `bundles/${name}`);
+  const { code, out, err } = await fleet.skerry("bundle", "build", `bundles/${name}`);
   if (/^config: .* on the PATH/.test(err[0] ?? "")) skip(err[0]);
   const warnings = err.filter((line) => !line.endsWith(": the Helm test is left out"));
   const named = (NAMED_IMAGES[name] ?? []).map((image) => expect.stringContaining(`image ${image} is not pinned`));
   const lookups = WITH_LOOKUP.has(name) ? [expect.stringContaining("the template uses `lookup`")] : [];
   expect({ code, warnings }).toEqual({ code: 0, warnings: [...lookups, ...named] });
+  expect(readFileSync(out[1] ?? "", "utf8").includes('"hub":{}')).toBe(WITH_HUB_CHECK.has(name));
 });
 
 test("keeps `$` in dashboards, rules and scripts", async ({ skip }) => {

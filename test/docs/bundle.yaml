@@ -26,6 +26,7 @@ examples:
       health:
         holdFor: 2m
         deadline: 10m
+        hubCheck: false
         rules: [{ apiVersion: example.com/v1, kind: Till, cel: "object.status.phase == 'Open'" }]
         checks:
           - { name: till, service: shop/till, port: 80, http: { path: /healthz }, interval: 5s }
@@ -212,6 +213,7 @@ keys:
   variables.NAME.settable: >-
     `hub`: rollouts may set the value. A text then needs `enum` or `pattern`.
   health.holdFor: How long all objects must stay healthy before the site commits to the version. The default is at most a third of `deadline`.
+  health.hubCheck: "With `false`, the build adds no [`hub` check](../bundles/health.md#check-the-link-to-the-hub) to a version that can cut the link. Default: `true`."
   health.deadline: A site that is not healthy after this time rolls back.
   health.rules[].apiVersion: The API version of the kind that the rule is for.
   health.rules[].kind: The kind. At most one rule for a kind, and 64 rules.

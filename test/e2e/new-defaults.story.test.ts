@@ -21,6 +21,13 @@ afterAll(() => undo.all());
 const OLD_SKERRY = join(releasedPrograms("0.12.0", undo), "skerry.js");
 const WAITING = "signatures/pos/bundle.json";
 const RESTARTS = "skerry.dev/restart-on-change";
+/** Today's build gives these objects restarts, a pull policy and the `hub` check. */
+const OLD_TILL = `${TILL_YAML.replace(":1.4.2@", ":latest@")}---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: coredns-custom, namespace: kube-system }
+`;
+const withKubeSystem = (root: string): string => root.replace("[shop]", "[shop, kube-system]");
 
 function oldSkerry({ folder }: { folder: string }, ...args: string[]): string {
   const env = { PATH: process.env["PATH"], ...ISOLATED_ENV };
@@ -38,8 +45,9 @@ function newestTill(fleet: ReleaseFleet): string {
 
 /** The old `skerry` has rolled out `pos` 1.4.2. */
 async function oldTeam(settings = "") {
-  const fleet = await releaseFleet(ONE_SIGNER);
+  const fleet = await releaseFleet(withKubeSystem(ONE_SIGNER));
   await fleet.write(SOURCE, SOURCE_YAML + settings);
+  await fleet.write(TILL, OLD_TILL);
   await fleet.write("rollouts/pos.yaml", rolloutYaml("pos"));
   await addSites(fleet, { "s-1": "env: prod" });
   expect(oldSkerry(fleet, "apply", ...ADA)).toContain("published pos@1.4.2");
@@ -74,7 +82,8 @@ describe("published versions", () => {
     const { text } = await ship(replicas(3));
     expect(text).toContain("/health/holdFor");
     expect([versionIn(), fleet.newest().health.holdFor]).toEqual(["1.4.3", "30s"]);
-    expect(newestTill(fleet)).toContain(RESTARTS);
+    expect(newestTill(fleet)).toMatch(/restart-on-change.*IfNotPresent/);
+    expect(fleet.newest().health.checks).toEqual([{ name: "link", hub: {} }]);
   });
 
   test.each([
@@ -141,9 +150,9 @@ function removeSettings(clone: Clone): void {
 describe("a half-signed version", () => {
   /** With the old `skerry`, both have signed 1.4.2 and 1.4.3, and Ada has signed 1.4.4. */
   async function signedByAda() {
-    const ada = await releaseFleet(ROOT_YAML);
+    const ada = await releaseFleet(withKubeSystem(ROOT_YAML));
     for (const count of [3, 4, 5]) {
-      await ada.write(TILL, TILL_YAML.replace("replicas: 2", `replicas: ${count}`));
+      await ada.write(TILL, OLD_TILL.replace("replicas: 2", `replicas: ${count}`));
       oldSkerry(ada, "release", "pos", ...ADA, ...(count < 5 ? BOB : []));
     }
     expect(JSON.parse(ada.pushed("main", WAITING))).toMatchObject({ version: "1.4.4", floor: [1, 2] });

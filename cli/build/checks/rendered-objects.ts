@@ -6,15 +6,15 @@ import type { RenderedFile } from "../../../shared/render/render.ts";
 import { type BundleDraft, renderForBuild } from "../../../shared/render/render-for-build.ts";
 import { withDetails } from "../../error-details.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
+import { pullPolicyWarnings } from "../content/pull-policy.ts";
 import { otherImages, pinnableImages } from "../images/custom-images.ts";
 import { schemaCheck } from "../schema/object-check.ts";
 import type { Validator } from "../schema/validator.ts";
 import { checkedServiceErrors } from "./health-checks.ts";
 import { type NeededRights, neededRights } from "./needed-rights.ts";
-import { pullPolicyWarnings } from "./pull-policy.ts";
 
 type Draft = BundleDraft & {
-  manifest: Pick<BundleManifest, "health">;
+  manifest: Pick<BundleManifest, "health" | "drift">;
   files: readonly ObjectFile[];
   clusterScoped?: readonly string[];
 };
@@ -61,7 +61,7 @@ function checkUnderDelegation(
     const { images, refusals } = renderForBuild(bundle, (rendered, sampled) => {
       objects.push(rendered);
       others.push(...otherImages(rendered.object).map(({ image }) => image));
-      warnings.push(...pullPolicyWarnings(rendered));
+      warnings.push(...pullPolicyWarnings(rendered, bundle.manifest.drift.ignore));
       return [...check(rendered, sampled), ...checkedServiceErrors(bundle.manifest.health, rendered.object)];
     });
     warnings.push(...objects.flatMap((rendered) => unpinnedImageWarnings(rendered, images)));

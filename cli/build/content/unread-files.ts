@@ -48,6 +48,18 @@ export async function unreadNewFiles(
   return added.filter((path) => !isRead.has(path));
 }
 
+/** Returns the new files on disk, below `paths`, that the bundle in `path` does not read. */
+export async function unreadInWorkTree(
+  repository: Repository,
+  path: string,
+  paths: readonly string[] = [path],
+): Promise<string[]> {
+  const { folder, commit } = repository;
+  const present = paths.filter((each) => existsSync(join(folder, each)));
+  if (present.length === 0) return [];
+  return await unreadNewFiles({ folder, path, treeish: await writeWorkTree(repository, ...present) }, paths, commit);
+}
+
 /** Throws if a build of the work tree would read other files than a build of the last commit. */
 export async function requireCommittedSources(
   repository: Repository,
@@ -56,10 +68,7 @@ export async function requireCommittedSources(
 ): Promise<void> {
   const changed = await uncommittedFiles(repository, paths);
   if (changed.length === 0) return;
-  const { folder } = repository;
-  const present = paths.filter((each) => existsSync(join(folder, each)));
-  const workTree = { folder, path, treeish: await writeWorkTree(repository, ...present) };
-  const unread = await unreadNewFiles(workTree, paths, repository.commit);
+  const unread = await unreadInWorkTree(repository, path, paths);
   const first = changed.find((file) => !unread.includes(file));
   if (first === undefined) return;
   throw new AppError("config", "the bundle has uncommitted changes", {

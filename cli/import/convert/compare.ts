@@ -33,9 +33,7 @@ export interface Comparison {
   /** Names the workloads whose Pods restart at the takeover, and the Jobs that run then. */
   restarts: string[];
   jobs: string[];
-  /**
-   * These fields would differ only in a digest or a checksum, so the first version ignores them.
-   */
+  /** The first version ignores these digests, checksums and pull policies. */
   takeover: IgnoreRule[];
 }
 
@@ -55,7 +53,7 @@ export function compare(old: readonly Installed[], bundle: readonly KubeObject[]
     const all = differences(aligned(comparable(before.object), after), after).filter(
       (each) => !isUnset(each.before, each.path.at(-1)) || !isUnset(each.after, each.path.at(-1)),
     );
-    const real = all.filter((each) => !isPinning(each) && !isChecksum(each));
+    const real = all.filter((each) => !isPinning(each) && !isChecksum(each) && !isPullPolicy(each));
     changes.set(name, real);
     if (real.length > 0) result.differences.push([`~ ${name}`, ...real.map((each) => `    ${describe(each, object)}`)]);
     const rulesFor = (fields: readonly Pick<Difference, "path">[]): IgnoreRule[] =>
@@ -71,6 +69,7 @@ export function compare(old: readonly Installed[], bundle: readonly KubeObject[]
       ...rulesFor(all.filter(isPinning)).map((rule) => ({ ...rule, only: "digest" as const })),
       ...rulesFor([
         ...all.filter(isChecksum),
+        ...all.filter(isPullPolicy),
         ...(before.chart?.release.hasDigestInVersion ? versionedFields(object) : []),
       ]),
     );
@@ -110,6 +109,12 @@ function aligned(before: Json, after: Json | undefined): Json {
 
 function isPinning({ before, after }: Difference): boolean {
   return typeof before === "string" && after === `${before}@${PLACEHOLDER_DIGEST}`;
+}
+
+/** The build gives a pinned image this policy in place of `Always`. */
+function isPullPolicy({ path, before, after }: Difference): boolean {
+  const isPolicy = path.at(-1) === "imagePullPolicy" || path.at(-1) === "pullPolicy";
+  return isPolicy && after === "IfNotPresent" && (before === "Always" || !before);
 }
 
 /** Returns the labels and checksums of a Pod template that can depend on the chart's version. */

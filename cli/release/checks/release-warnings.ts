@@ -19,7 +19,6 @@ import type { ReleasePlan } from "../plan-release.ts";
 import { hotfixWarnings } from "./hotfix-warnings.ts";
 import { immutableChanges } from "./immutable-changes.ts";
 import { installerWarnings } from "./installer-warnings.ts";
-import { linkWarnings } from "./link-warnings.ts";
 import { lossWarnings } from "./loss-warnings.ts";
 import { roomWarnings } from "./room-warnings.ts";
 import { stepWarnings } from "./step-warnings.ts";
@@ -44,7 +43,7 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
     if (record === null || !matchesAnyPattern(record.bundles, name)) return false;
     return scope.some(({ sites }) => matchesLabels(sites, record.labels));
   };
-  context.printNotes("warning", [...installerWarnings(before, built), ...linkWarnings(before, built)]);
+  context.printNotes("warning", installerWarnings(before, built));
   const deployment = built.sources.map(({ object }) => refOf(object)).find(isAgentDeployment);
   const agent = deployment === undefined ? null : agentVersionOf(deployment.name);
   if (agent !== null) await warnOfNewerBundles(context, checkout.repository, { agent, isConcerned });

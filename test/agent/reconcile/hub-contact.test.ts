@@ -74,6 +74,20 @@ test.each([
   expect([site.state(), site.link.reconnects]).toEqual(["committed 1.0.0", 0]);
 });
 
+test("a removal that cuts the site off is rolled back", async () => {
+  const site = await linkedSite();
+  await site.update(1);
+  site.link.answers = false;
+  site.assign(2, [], { ...CHECKED, remove: true });
+  await site.run();
+  site.confirm();
+  await site.stayHealthy();
+  expect(await site.data("vpn")).toBeUndefined();
+  site.skip(2 * HOUR_MS);
+  await site.stayHealthy();
+  expect([site.state(), await site.data("vpn")]).toEqual(["reverted 1.0.0", { seq: "1" }]);
+});
+
 test("a revert does not wait for the check", async () => {
   const site = await linkedSite();
   await site.update(1);

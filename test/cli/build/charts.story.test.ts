@@ -1,16 +1,11 @@
 /** Charts, kustomizations and encrypted files as people have them, with real helm and kustomize. */
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { rm } from "node:fs/promises";
-import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { decryptSops } from "../../../agent/secrets/sops.ts";
 import { parseAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { objectAt } from "../../../shared/kubernetes/kube-object.ts";
-import { Undo } from "../../lab/demo/undo.ts";
 import { examplesOf } from "../../support/doc-examples.ts";
-import { releasedPrograms } from "../../support/released-programs.ts";
 import { ROOT_YAML } from "../fleet-fixture.ts";
 import { bundleYaml, chart, configMap, DIGEST, useChartFleet } from "./chart-fleet.ts";
 
@@ -22,9 +17,7 @@ const SITES = {
 };
 const golden = (name: string) => readFileSync(new URL(`../../golden/sops/${name}`, import.meta.url), "utf8");
 
-const { fleet, build, renderFor } = useChartFleet(SITES, ROOT_YAML.replace("[shop]", "[shop, office]"));
-const undo = new Undo();
-afterAll(() => undo.all());
+const { build, renderFor } = useChartFleet(SITES, ROOT_YAML.replace("[shop]", "[shop, office]"));
 
 describe("a variable in the values of a chart", () => {
   const variables = `variables:
@@ -85,18 +78,13 @@ describe("a variable in the values of a chart", () => {
     const file = (before: string, after = "") =>
       configMap(`config: |\n    ${before}\n    {{- toYaml .Values.config | nindent 4 }}\n    ${after}`);
 
-    test("builds with the bytes of release 0.2.0, and the site gets the same YAML", async () => {
-      const { code, err, manifest } = await build(chart(file("# settings"), config, variables));
+    test("builds, and the site gets the same YAML", async () => {
+      const { code, err } = await build(chart(file("# settings"), config, variables));
       expect([code, err]).toEqual([0, []]);
       const [rendered] = await renderFor("plain");
       const text = footer.replace("${STORE}", "none");
       const expected = { footer: text, quoted: `Note: ${text}`, escaped: `\t${text}` };
       expect(parse(String(objectAt(rendered ?? {}, "data")["config"]))).toEqual(expected);
-      await rm(join(fleet().folder, ".skerry"), { recursive: true });
-      const args = [join(releasedPrograms("0.2.0", undo), "skerry.js"), "bundle", "build", "bundles/pos"];
-      execFileSync(process.execPath, args, { cwd: fleet().folder });
-      const old = JSON.parse(readFileSync(join(fleet().folder, ".skerry/pos/1.4.2/bundle.json"), "utf8"));
-      expect(old.files).toEqual(manifest?.files);
     });
 
     test("builds inside a script", async () => {
@@ -157,7 +145,7 @@ overlays:
     },
   });
 
-  test("give each site what Helm renders from all its files, also with release 0.2.0", async () => {
+  test("give each site what Helm renders from all its files", async () => {
     const { err, manifest } = await build(files);
     expect([err, manifest?.minAgent]).toEqual([[], undefined]);
     const menu = { data: { a: "patched" } };
@@ -166,16 +154,6 @@ overlays:
     expect(await renderFor("north")).toMatchObject([menu, till(2, "a", ["a", "b", "c", "north"])]);
     const both = await renderFor("both");
     expect(both).toMatchObject([menu, till(6, "b", ["a", "b", "c", "north"])]);
-    const args = [
-      join(releasedPrograms("0.2.0", undo), "skerry.js"),
-      "bundle",
-      "render",
-      "pos@1.4.2",
-      "--site",
-      "both",
-    ];
-    const lines = execFileSync(process.execPath, args, { cwd: fleet().folder }).toString().trim().split("\n");
-    expect(lines.map((line) => JSON.parse(line))).toEqual(both);
   });
 
   test("may add and leave out objects, and then need agents of 0.3.0", async () => {

@@ -1,13 +1,7 @@
-import { execFileSync } from "node:child_process";
-import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
-import { Undo } from "../../lab/demo/undo.ts";
-import { releasedPrograms } from "../../support/released-programs.ts";
+import { expect, test } from "vitest";
 import { bundleYaml, DIGEST, deployment, useChartFleet } from "./chart-fleet.ts";
 
-const { fleet, build, renderFor } = useChartFleet({ plain: "{}", north: "{ region: north }" });
-const undo = new Undo();
-afterAll(() => undo.all());
+const { build, renderFor } = useChartFleet({ plain: "{}", north: "{ region: north }" });
 
 const TCP = { name: "tcp", port: 53, protocol: "TCP", targetPort: 5353 };
 const UDP = { name: "udp", port: 53, protocol: "UDP", targetPort: 5353 };
@@ -39,14 +33,11 @@ test.each([
     [TCP, { name: "udp", port: 53, protocol: "UDP" }],
   ],
   ["deletes one entry", [{ port: 53, protocol: "TCP", $patch: "delete" }], [UDP]],
-])("a patch of a port with two protocols %s, also with release 0.2.0", async (_, items, expected) => {
+])("a patch of a port with two protocols %s", async (_, items, expected) => {
   const { err, manifest } = await build(patched(service(TCP, UDP), service(...items)));
   expect([err, manifest?.minAgent]).toEqual([[], undefined]);
   expect((await renderFor("plain"))[0]?.["spec"]).toEqual({ ports: [TCP, UDP] });
   expect((await renderFor("north"))[0]?.["spec"]).toEqual({ ports: expected });
-  const args = [join(releasedPrograms("0.2.0", undo), "skerry.js"), "bundle", "render", "pos@1.4.2", "--site", "north"];
-  const old = execFileSync(process.execPath, args, { cwd: fleet().folder }).toString();
-  expect(JSON.parse(old).spec).toEqual({ ports: expected });
 });
 
 test("a patch finds the port of a container by its protocol", async () => {

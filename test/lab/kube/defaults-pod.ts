@@ -89,7 +89,7 @@ function defaultHandler(handler: Record): void {
 }
 
 function pullPolicy(image: string): string {
-  if (image.includes("@")) return "IfNotPresent";
-  const tag = /:([^/:]+)$/.exec(image)?.[1] ?? "latest";
+  const [name = "", digest] = image.split("@");
+  const tag = /:([^/:]+)$/.exec(name)?.[1] ?? (digest === undefined ? "latest" : "");
   return tag === "latest" ? "Always" : "IfNotPresent";
 }

@@ -1,0 +1,75 @@
+/**
+ * A wrong firewall rule or DNS setting is healthy itself, but no revert reaches a site that it has
+ * cut off. So a version that can do that gets the `hub` check, with which the site rolls back.
+ */
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { hubCheckOf } from "../../shared/documents/health-check.ts";
+import { type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import { podTemplatesOf } from "../../shared/render/pod-template.ts";
+import type { PublishedVersion } from "../git/bundle-history.ts";
+import { findBlobs, type Repository } from "../git/repository.ts";
+import type { BundleSource } from "./bundle-source.ts";
+import { highestMinAgent, minAgentForKeys } from "./min-agent.ts";
+
+/** Holds the settings of a manifest that the check changes. */
+type Settings = Pick<BundleManifest, "health" | "minAgent">;
+
+/** A late site skips versions, so not only the version that drops an object needs the check. */
+const LATE_BY_MS = 30 * 86_400_000;
+
+/**
+ * Returns the settings with the check, or null if bundle.yaml has its own or declines it. A version
+ * that cannot roll back gains nothing by the check, and a new agent has a trial of its own.
+ */
+export function withHubCheck(
+  source: BundleSource,
+  policy: Settings & Pick<BundleManifest, "drift" | "phases">,
+): Settings | null {
+  const { checks = [] } = policy.health;
+  const canRollBack = source.floor !== "this" && policy.phases?.some(({ noReturn }) => noReturn) !== true;
+  if (!source.hubCheck || !canRollBack || source.name === "agent" || hubCheckOf(checks) !== undefined) return null;
+  const name = checks.some((check) => check.name === "link") ? "link-to-hub" : "link";
+  const health = { ...policy.health, checks: [...checks, { name, hub: {} }] };
+  return { health, ...highestMinAgent(policy.minAgent, minAgentForKeys({ health, drift: policy.drift })) };
+}
+
+/** Returns true if the objects, or the loss of those of a recent version, can cut a site off. */
+export async function mayCutLink(
+  { folder }: Repository,
+  objects: readonly KubeObject[],
+  published: readonly PublishedVersion[],
+): Promise<boolean> {
+  if (objects.some(affectsNetwork)) return true;
+  const files = new Map(
+    recentVersions(published).flatMap(({ commit, manifest }) =>
+      manifest.files.map(({ path, sha256 }) => [sha256, `${commit}:files/${path}`] as const),
+    ),
+  );
+  const blobs = await findBlobs(folder, [...files.values()]);
+  return blobs.some((blob) => blob !== null && files.has(sha256Hex(blob)) && affectsNetwork(JSON.parse(String(blob))));
+}
+
+/** Counts back from the newest version, so that the result does not depend on the day of a build. */
+function recentVersions(published: readonly PublishedVersion[]): readonly PublishedVersion[] {
+  const since = Date.parse(published[0]?.manifest.createdAt ?? "") - LATE_BY_MS;
+  const oldest = published.findIndex(({ manifest }) => Date.parse(manifest.createdAt) <= since);
+  return oldest === -1 ? published : published.slice(0, oldest + 1);
+}
+
+/** The object may also be a patch. */
+function affectsNetwork(object: KubeObject): boolean {
+  if (object.metadata.namespace === "kube-system" || limitsEgress(object)) return true;
+  if (objectsAt(object, "patch").some(({ path }) => String(path).endsWith("/hostNetwork"))) return true;
+  return podTemplatesOf(object).some(({ spec }) => (spec["hostNetwork"] ?? false) !== false);
+}
+
+/** Calico and Cilium have kinds of their own. Many charts have a policy that allows all egress. */
+function limitsEgress(object: KubeObject): boolean {
+  if (!object.kind.endsWith("NetworkPolicy")) return false;
+  const { metadata: _, ...rules } = object;
+  const allowsAll = objectsAt(objectAt(object, "spec"), "egress").some((rule) => equalJson(rule, {}));
+  if (allowsAll && object.apiVersion === "networking.k8s.io/v1") return false;
+  return /["/]egress/i.test(JSON.stringify(rules));
+}
