@@ -51,7 +51,7 @@ export function nextSteps(done: readonly Converted[], joining: Joining | null): 
   const add = addsBundles
     ? [command("bundle", "add", ...names, ...(joining === null ? [] : ["--from", SITES_FILE]))]
     : [];
-  const stop = `stop ${done[0]?.applications[0]?.tool} for these applications, as docs/start/migrate.md shows. Then start their dry run:`;
+  const stop = `stop ${done[0]?.applications[0]?.tool} for these applications, as docs/start/migrate.md shows. Then start their takeover:`;
   return [
     ...limitWarnings(Math.max(...bySite.map((own) => own.length)), secrets),
     "",

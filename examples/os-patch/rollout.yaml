@@ -4,7 +4,7 @@ bundle: os-patch
 version: 1.0.0
 sites: {}
 waves:
-  - { name: canary, take: 2%, soak: 1d, success: 100% }
+  - { name: canary, take: 2%, soak: 1d }
   - { name: early, upTo: 25%, soak: 1d }
   - { name: rest }
 # Never revert: that would not remove the packages.

@@ -185,7 +185,7 @@ export const DRILLS: readonly Drill[] = [
     namedBy: /pos 2.0.0 is paused/,
   },
   {
-    name: "Crashes, and its commit removes the waves",
+    name: "Crashes, and its commit writes `waves: []`",
     change: (fleet) => fleet.release("pos", {}, {}),
     effect: breaks("pos"),
     expected: { reached: "all waves", back: "by themselves", isNamed: true },

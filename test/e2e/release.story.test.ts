@@ -52,6 +52,7 @@ test("an application in a new namespace is added, relabelled and removed", { tim
 
   fleet.put("bundles/signage/screen.yaml", SCREEN);
   fleet.put("bundles/signage/bundle.yaml", BUNDLE);
+  fleet.put("rollouts/signage.yaml", "kind: Rollout/v1\nbundle: signage\nversion: 1.0.0\nsites: {}\nwaves: []\n");
   await skerry("bundle", "add", "signage", ...key("root"), ...key("site"));
   expect(await skerry("release", "signage", "--watch", ...key("pos"))).toContain("completed: 2 of 2 sites are updated");
 

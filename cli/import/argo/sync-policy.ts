@@ -10,7 +10,7 @@ export function notesOnSyncPolicy(from: OldObject): AppError[] {
   if (!isJsonObject(automated) || automated["enabled"] === false || isSkipped) {
     const message =
       "Argo CD leaves each sync of this Application to a person, but a site applies, repairs and prunes by itself";
-    const fix = "read the dry run, because clusters may be behind the checkout, and keep `approve` in the rollout file";
+    const fix = "read the dry run, because clusters may be behind the checkout, and write waves with `approve`";
     return [finding(from, message, fix)];
   }
   const ofDrift = "Argo CD does not revert manual changes here, but a site does";

@@ -21,7 +21,7 @@ import { savedRetailer, say } from "./saved-retailer.ts";
 
 /** These are the defaults of the agent. */
 const RECONNECT = { firstSpreadMs: 10_000, baseMs: 1_000, maxMs: 60_000 };
-/** These are the waves of "Your first safe release", with short soaks and the default timeouts. */
+/** These waves resemble those that the hub plans, with short soaks and the default timeouts. */
 const WAVES = {
   waves: [
     { name: "canary", take: "5%", soak: "20s", success: "90%" },

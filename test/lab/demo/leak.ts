@@ -11,7 +11,6 @@ sites: {}
 waves:
   - { name: lab, sites: { ring: lab }, soak: 1s }
   - { name: canary, take: 1, soak: 1h }
-crashes: pause
 site: { deadline: 5m, offlineAfter: 30s, reportEvery: 1s }
 `;
 

@@ -13,6 +13,7 @@ import { startControls } from "./controls.ts";
 import { leak } from "./leak.ts";
 import { lostLink } from "./lost-link.ts";
 import { seatOperator } from "./operator.ts";
+import { plannedWaves } from "./planned-waves.ts";
 import { revert, withReleases } from "./releases.ts";
 import { closedStores, retailer } from "./retailer.ts";
 import { shopAt } from "./shops.ts";
@@ -78,7 +79,8 @@ async function showRealAgents(): Promise<void> {
   const visitor = await seatOperator(stage);
   write(visitor.invitation);
   const story = values.exit ? [...STORY, ...(real ? [] : [leak])] : STORY.slice(0, 2);
-  await play([...story, lostLink, revert(visitor, values.exit)], withReleases(stage, visitor, rollout, say), visitor);
+  const parts = [...story, plannedWaves(visitor), lostLink, revert(visitor, values.exit)];
+  await play(parts, withReleases(stage, visitor, rollout, say), visitor);
   const controls = await startControls(stage, { canCrash: !real });
   undo.add(controls.stop);
   handOver(controls.help, `${visitor.shellLine}; cd ${stage.fleet.dir}`);

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream";
@@ -101,6 +101,8 @@ export async function startNetworkLab(undo: Undo): Promise<NetworkLab> {
         "bundles/pos/till.yaml",
         JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { greeting } }),
       );
+      if (!existsSync(join(checkout, "rollouts/pos.yaml")))
+        lab.put("rollouts/pos.yaml", "kind: Rollout/v1\nbundle: pos\nversion: 0.1.0\nsites: {}\nwaves: []\n");
       await lab.skerry("release", "pos");
     },
     addShop: async (id, options) => {
