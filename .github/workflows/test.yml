@@ -25,7 +25,7 @@ jobs:
         leg: ["", stories, promises, drills, sim, k8s, node, browser]
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
-        with: { persist-credentials: false, fetch-depth: 0 } # old releases are built from their commits
+        with: { persist-credentials: false, fetch-depth: 0 } # the last release is built from its commit
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with: { node-version: 24 }
       - name: Install micromamba, for Kubernetes and RabbitMQ of conda-forge
@@ -47,7 +47,7 @@ jobs:
               network, node, k3s, k8s, k8s-versions, install]
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
-        with: { persist-credentials: false, fetch-depth: 0 } # old releases are built from their commits
+        with: { persist-credentials: false, fetch-depth: 0 } # the last release is built from its commit
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with: { node-version: 24 }
       - name: Install micromamba, for Kubernetes and RabbitMQ of conda-forge
@@ -62,7 +62,7 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
-        with: { persist-credentials: false, fetch-depth: 0 } # old releases are built from their commits
+        with: { persist-credentials: false, fetch-depth: 0 } # the last release is built from its commit
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with: { node-version: 22.19.0 }
       - run: npm install --global npm@11 && npm ci

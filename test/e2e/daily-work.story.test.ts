@@ -8,7 +8,6 @@ import { setStage } from "../lab/demo/stage.ts";
 import { join1, ROLLOUT } from "../lab/demo/story.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { blockOf } from "../support/page-blocks.ts";
-import { releasedPrograms } from "../support/released-programs.ts";
 
 /** The commands of `docs/operate/daily-work.md`, with real programs. */
 
@@ -18,9 +17,8 @@ const run = promisify(execFile);
 const undo = new Undo();
 afterEach(() => undo.all());
 
-async function fleet(hubPrograms?: string) {
+async function fleet() {
   const stage = await setStage({
-    ...(hubPrograms !== undefined && { hubPrograms }),
     clusters: await labClusters(2, undo, { hasWatchList: true }),
     rollout: ROLLOUT,
     say: () => {},
@@ -47,7 +45,7 @@ async function fleet(hubPrograms?: string) {
   return { skerry, scan };
 }
 
-/** These hubs have never made a backup, and that is all that needs a person. */
+/** This hub has never made a backup, and that is all that needs a person. */
 const WELL = /\n2 sites: 2 healthy\n\n(! The hub has no backup\n.*\n\n)?pos /;
 
 test("a fleet with this hub", async () => {
@@ -70,36 +68,4 @@ test("a fleet with this hub", async () => {
   expect([await scan("skerry bundle show", 0), await scan("for image in", 0)]).toEqual([scanned(1), scanned(10)]);
   expect(await scan("for image in", 1)).toBe(`${scanned(10)}not scanned: ${image}\n`);
   expect(await scan("for image in", 10)).toMatch(/^image .*\nSITE .*\ns-1 .*\ns-2 .*\n$/);
-});
-
-test("the status of a hub of 0.8.0 has the same parts", async () => {
-  const { skerry } = await fleet(releasedPrograms("0.8.0", undo));
-  const { out, err } = await skerry("fleet status");
-  expect([out, err]).toEqual([expect.stringMatching(WELL), ""]);
-  expect(out).toMatch(/^demo: The hub has no backup\.\n.*\npos +1\.0\.0 +done\n/s);
-  expect(JSON.parse((await skerry("fleet status -o json")).out)).toMatchObject({
-    headline: { text: "The hub has no backup.", severity: "warning" },
-    entries: [{ cause: "no-backup" }],
-  });
-});
-
-test("a hub of 0.6.0 is named as too old for what it does not know @long", async () => {
-  const { skerry } = await fleet(releasedPrograms("0.6.0", undo));
-  expect((await skerry("site ls --state crashing")).err).toMatch(/^unsupported: .* too old for --state crashing/);
-  expect((await skerry("site ls --state healthy,rolled-back")).out).toMatch(/\ns-1 .*\ns-2 .*\n$/);
-  expect((await skerry("bundle remove pos --selector ring=lab")).err).toMatch(/^unsupported: .* a hub of version 0\.7/);
-  expect((await skerry("fleet status")).out).toMatch(/\n2 sites: 2 healthy\n.*\npos +\S+ +done/s);
-});
-
-test("a fleet with a hub of 0.1.0 @long", async () => {
-  const { skerry } = await fleet(releasedPrograms("0.1.0", undo));
-  expect((await skerry("site ls --version pos@1.0.0")).out).toMatch(/\ns-1 +healthy +pos 1\.0\.0 +-\ns-2 /);
-  expect((await skerry("site show s-1")).out).toMatch(/\nbundle +pos 1\.0\.0, running since/);
-  expect((await skerry("fleet status")).out).toMatch(WELL);
-  expect((await skerry("fleet events --site s-1")).out).toContain("committed");
-  for (const command of ["rollout history pos", "fleet pause --reason x", "site logs s-1 till"]) {
-    expect((await skerry(command)).err).toMatch(
-      /^unsupported: this hub is too old for this command .*; upgrade the hub\n$/,
-    );
-  }
 });

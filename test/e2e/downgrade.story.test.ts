@@ -13,11 +13,11 @@ const LONG = { timeout: 900_000 };
 const undo = new Undo();
 afterEach(() => undo.all());
 
-/** The new hub rolls a bundle back, which the restored hub will not know. */
+/** The agents are not upgraded yet. The new hub rolls a bundle back, which the restored hub will not know. */
 async function upgrade(story: FleetStory, old: string): Promise<void> {
   await story.addClusters(["s-1", "s-2", "s-3"]);
   const hub = await story.fleet.startHub();
-  story.startAgents();
+  story.startAgents(old);
   await eventually(() => story.run("skerry rollout revert signage --reason blank"));
   await story.runs(["s-1", "s-3"], "signage", "1.0.0 spring");
   await hub.stop();
@@ -26,7 +26,7 @@ async function upgrade(story: FleetStory, old: string): Promise<void> {
 
 async function expectOldHubToWork(story: FleetStory, old: string): Promise<void> {
   await story.fleet.startHub(old);
-  await story.expectStoredEventsAndAudit();
+  await story.expectStoredEventsAndAudit(old);
   await story.runIs("pos-3", "paused");
   await eventually(() => story.run("skerry rollout revert pos --reason slow", old));
   await story.runs(["s-1", "s-3"], "pos", "1.1.0 spring");

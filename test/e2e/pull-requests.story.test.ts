@@ -12,7 +12,6 @@ import type { Clone, PullRequests } from "../lab/git/pull-requests.ts";
 import type { JoinStage } from "../lab/join/stage.ts";
 import { seeded } from "../support/clock.ts";
 import { blockOf } from "../support/page-blocks.ts";
-import { releasedPrograms } from "../support/released-programs.ts";
 import { waitFor } from "../support/wait.ts";
 import { shopsByPullRequests } from "./pull-request-shops.ts";
 
@@ -559,10 +558,11 @@ test("a watch fails if the completed run had other content under the same versio
   await succeed(host.job(), ...watch);
   host.origin.git("branch", "-D", "bundles/team-lost");
   host.merge(host.open((clone) => clone.edit("bundles/team-lost/text.yaml", "first", "second")));
-  // A colleague who still has 0.8.0 signs the old number again.
-  const old = [join(releasedPrograms("0.8.0", undo), "skerry.js"), "release", "team-lost", ...keys("pos")];
-  const { stdout } = await promisify(execFile)(process.execPath, old, { cwd: host.job().folder });
-  expect(stdout).toContain("published team-lost@1.4.2");
+  // A colleague signs the old number again by hand.
+  const colleague = host.job();
+  await succeed(colleague, "bundle", "build", "bundles/team-lost");
+  await succeed(colleague, "bundle", "sign", "team-lost@1.4.2", ...keys("pos"));
+  await succeed(colleague, "bundle", "publish", "team-lost@1.4.2");
   expect(await host.job().skerry(...watch)).toEqual({ code: 1, text: expect.stringContaining("other content") });
   expect(await texts("team-lost")).toEqual(["first", "first"]);
 });

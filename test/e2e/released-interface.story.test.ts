@@ -4,27 +4,9 @@ import { afterEach, expect, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { Interface } from "../lab/released/interface.ts";
-import {
-  longUnlessLast,
-  openStoredFleet,
-  RELEASES,
-  type Release,
-  type StoredFleet,
-} from "../lab/released/stored-fleet.ts";
+import { openStoredFleet, PREVIOUS_RELEASE, type StoredFleet } from "../lab/released/stored-fleet.ts";
 import { readHelp, useFleet } from "../lab/released/use-interface.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
-
-/**
- * Counts have no zeros. No agent runs at that time, and 0.2.0 still counted a site as healthy.
- * 0.3.0 sent a held site two versions back while it verified; now the hub waits for its commit.
- * 0.10.0 counted a site that fell silent during the update of `printer` as a failure with a code.
- * After a start of the hub, the preview of 0.11.0 refused each version that no rollout file named.
- */
-const CORRECTED = [
-  / > \.conditions: healthy:number$|^skerry rollout revert .*counts: held:number$/,
-  /\.waves\[]\.counts: timedOut:number$|printer.* > \.waves\[]\.sites\[]: code:string$/,
-  /signage\/preview\S+ > \.: refused:string$/,
-];
 
 /** The record has the figures of a hub's first minute, which a busy machine does not see. */
 const OF_FIRST_MINUTE = /\.heldBy\[]\.figures: (counted|needed|of):number$/;
@@ -35,13 +17,13 @@ const undo = new Undo();
 afterEach(() => undo.all());
 
 /** Only the programs of the release write the record, so an update cannot hide a loss. */
-async function record(release: Release): Promise<string> {
-  const fleet = await openStoredFleet(release, undo, {
-    programs: releasedPrograms(release, undo),
+async function record(): Promise<string> {
+  const fleet = await openStoredFleet(PREVIOUS_RELEASE, undo, {
+    programs: releasedPrograms(PREVIOUS_RELEASE, undo),
     isClockStopped: true,
   });
   const found = new Interface();
-  await useFleet(fleet, release, found);
+  await useFleet(fleet, found);
   await readHelp(async (command) => (await fleet.run(`${command} --help`)).out, found);
   await undo.all();
   return found.toText();
@@ -61,21 +43,16 @@ async function presentHelp(fleet: StoredFleet, command: string): Promise<string>
   return helps.get(command) ?? "";
 }
 
-for (const release of RELEASES) {
-  test(`no command, flag, field, column or route of ${release} is gone${longUnlessLast(release)}`, LONG, async () => {
-    const file = join(import.meta.dirname, `../golden/released/${release}-interface.txt`);
-    if (process.env["UPDATE_GOLDEN"] === "1" && !existsSync(file)) writeFileSync(file, await record(release));
-    const fleet = await openStoredFleet(release, undo, { isClockStopped: true });
-    const present = new Interface();
-    await useFleet(fleet, release, present);
-    await readHelp((command) => presentHelp(fleet, command), present);
-    expect(
-      present
-        .lacks(readFileSync(file, "utf8"))
-        .filter((word) => ![...CORRECTED, OF_FIRST_MINUTE].some((each) => each.test(word))),
-    ).toEqual([]);
-  });
-}
+test(`no command, flag, field, column or route of ${PREVIOUS_RELEASE} is gone`, LONG, async () => {
+  const file = join(import.meta.dirname, `../golden/released/${PREVIOUS_RELEASE}-interface.txt`);
+  if (process.env["UPDATE_GOLDEN"] === "1" && !existsSync(file)) writeFileSync(file, await record());
+  const fleet = await openStoredFleet(PREVIOUS_RELEASE, undo, { isClockStopped: true });
+  const present = new Interface();
+  await useFleet(fleet, present);
+  await readHelp((command) => presentHelp(fleet, command), present);
+  const gone = present.lacks(readFileSync(file, "utf8")).filter((word) => !OF_FIRST_MINUTE.test(word));
+  expect(gone).toEqual([]);
+});
 
 test("what is renamed, has moved or has another type is gone, and what is new does not matter", () => {
   const [before, after] = [new Interface(), new Interface()];

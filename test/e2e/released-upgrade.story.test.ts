@@ -10,7 +10,8 @@ import { sqliteStore } from "../../hub/store/sqlite.ts";
 import type { Batch, SiteAssignment } from "../../hub/store/store.ts";
 import { noJournal } from "../../shared/ports.ts";
 import { Undo } from "../lab/demo/undo.ts";
-import { OPENED_AT, openStoredFleet, type Release } from "../lab/released/stored-fleet.ts";
+import { FLEETS } from "../lab/released/fleets/list.ts";
+import { OPENED_AT, openStoredFleet, RELEASES, type Release } from "../lab/released/stored-fleet.ts";
 import { FakeClock } from "../support/clock.ts";
 import { keys } from "../support/fleet.ts";
 import { quiet } from "../support/quiet-log.ts";
@@ -18,30 +19,11 @@ import { writerOf } from "../support/writer.ts";
 
 /**
  * The present engine opens the database of each release, and the test reads every assignment that
- * it signs. No agent answers, so no further wave opens. The stories of each release follow
- * the same fleets into the clusters.
+ * it signs. No agent answers, so no further wave opens. `released-fleets` follows the
+ * same fleets into the clusters.
  */
 
 const DAY_MS = 86_400_000;
-
-/** `underWay` is what the stored runs still had to send, and `waiting` needs a person. */
-const CHANGES: Record<Release, { underWay: string[]; waiting: string[] }> = {
-  "0.1.0": { underWay: ["s-4 pos 1.0.0", "s-5 pos 1.0.0", "s-6 pos 1.0.0"], waiting: [] },
-  "0.2.0": { underWay: [], waiting: [] },
-  "0.3.0": { underWay: [], waiting: [] },
-  "0.4.0": { underWay: [], waiting: [] },
-  "0.5.0": {
-    // After the freeze, `kiosk-3` brings s-2 the site record with its new label.
-    underWay: ["s-2 kiosk 1.0.0"],
-    waiting: ["s-2 loyalty 1.0.0", "s-2 menu 1.1.0", "s-4 loyalty 1.0.0", "s-4 pos 1.2.0", "s-4 signage 1.2.0"],
-  },
-  "0.6.0": { underWay: [], waiting: [] },
-  "0.7.0": { underWay: [], waiting: [] },
-  "0.8.0": { underWay: [], waiting: [] },
-  "0.9.0": { underWay: [], waiting: [] },
-  "0.10.0": { underWay: [], waiting: [] },
-  "0.11.0": { underWay: [], waiting: [] },
-};
 
 const undo = new Undo();
 afterEach(() => undo.all());
@@ -99,8 +81,8 @@ async function upgrade(release: Release): Promise<{ hub: Engine; clock: FakeCloc
   return { hub, clock, changes };
 }
 
-test.each(Object.keys(CHANGES) as Release[])("the upgrade from %s moves no site by itself", async (release) => {
-  const { underWay, waiting } = CHANGES[release];
+test.each(RELEASES)("the upgrade from %s moves no site by itself", async (release) => {
+  const { unsent = [], waiting = [] } = FLEETS[release];
   const { hub, clock, changes } = await upgrade(release);
   // The hub first waits a minute for its sites. After two weeks, each freeze has ended.
   for (const ms of [0, 61_000, 61_000, 14 * DAY_MS, 61_000]) {
@@ -109,7 +91,7 @@ test.each(Object.keys(CHANGES) as Release[])("the upgrade from %s moves no site 
     // A command runs after all decisions that are due.
     await hub.actOnSite({ verb: "sync", site: "s-1", who: "ada", reason: String(clock.now()) });
   }
-  expect([...changes].toSorted()).toEqual(underWay);
+  expect([...changes].toSorted()).toEqual(unsent);
 
   const resumed = hub.actOnFleet({ verb: "resume", who: "ada", reason: "checked" });
   const listed = await resumed.then(
@@ -117,5 +99,5 @@ test.each(Object.keys(CHANGES) as Release[])("the upgrade from %s moves no site 
     (error: Error) => error.message,
   );
   expect(listed).toEqual(waiting.length === 0 ? "the fleet is not paused" : waiting);
-  expect([...changes].toSorted()).toEqual([...underWay, ...waiting].toSorted());
+  expect([...changes].toSorted()).toEqual([...unsent, ...waiting].toSorted());
 });

@@ -13,7 +13,6 @@ import { setStage, until } from "../lab/demo/stage.ts";
 import { join1, ROLLOUT } from "../lab/demo/story.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { joinStage } from "../lab/join/stage.ts";
-import { releasedPrograms } from "../support/released-programs.ts";
 import { temporaryFile } from "../support/temporary-file.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -35,11 +34,10 @@ function skerryIn(cwd: string, env: NodeJS.ProcessEnv): (args: readonly string[]
   };
 }
 
-// The hub is an old one: it reads records as strictly as the agents of its release.
-test("a new and a replaced machine get their values, also through a hub of 0.2.0 @long", {
+test("a new and a replaced machine get their values @long", {
   timeout: LONG_MS,
 }, async () => {
-  const stage = await joinStage(undo, { programs: releasedPrograms("0.2.0", undo) });
+  const stage = await joinStage(undo);
   const env = { ...stage.env, XDG_CONFIG_HOME: join(stage.dir, "config") };
   const skerry = skerryIn(stage.fleet.dir, env);
   const path = join(stage.fleet.dir, "sites/s-1.json");

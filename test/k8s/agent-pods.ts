@@ -29,7 +29,7 @@ interface AgentPodOptions {
   /** Between two looks at the pods. */
   pauseMs?: number;
   /** Folders of released programs, by the tag of their image. Other tags run `dist/`. */
-  programs?: ReadonlyMap<string, string>;
+  programs?: ReadonlyMap<string, string> | undefined;
 }
 
 export interface AgentPods {
@@ -39,6 +39,9 @@ export interface AgentPods {
   running(): string[];
   /** Kills the processes of a Deployment at once, as a crash does. They start again. */
   kill(deployment: string): Promise<void>;
+  /** Kills all processes, as a loss of power does. None starts until `switchOn`. */
+  switchOff(): Promise<void>;
+  switchOn(): void;
   /** What the site page of a Deployment's agent says. */
   status(deployment: string): Promise<Status>;
   /** The log of all processes of a Deployment. */
@@ -62,6 +65,7 @@ export function playAgentPods(
   const stopping = new AbortController();
   let hasVolume = false;
   let isBound = false;
+  let isOn = true;
 
   const get = async (path: string): Promise<JsonObject> => {
     const { status, body } = await ask(cluster, "GET", path);
@@ -186,7 +190,7 @@ export function playAgentPods(
         running.program = null;
         running.restarts += 1;
       }
-      if (running.program === null) await run(pod, running);
+      if (running.program === null && isOn) await run(pod, running);
       await report(name, running);
     }
   }
@@ -203,6 +207,13 @@ export function playAgentPods(
     running: () => [...pods].flatMap(([name, { program }]) => (program === null ? [] : [name])),
     kill: async (deployment) => {
       for (const [name, { program }] of pods) if (deploymentOf(name) === deployment) await program?.kill();
+    },
+    switchOff: async () => {
+      isOn = false;
+      for (const { program } of pods.values()) await program?.kill();
+    },
+    switchOn: () => {
+      isOn = true;
     },
     status: async (deployment) => {
       const found = [...pods].find(([name]) => deploymentOf(name) === deployment);

@@ -1,21 +1,13 @@
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { CRASH_WHEN_ACTING } from "../lab/demo/agent-version.ts";
+import { PREVIOUS_RELEASE } from "../lab/released/stored-fleet.ts";
 import { builtRelease } from "../support/released-programs.ts";
 import { pushAgent } from "./agent-image.ts";
 import { useShop } from "./shop.ts";
 import { eventually } from "./wait.ts";
 import { webApp } from "./web-app.ts";
-
-/** Only an agent that acts opens this socket. */
-const CRASH_WHEN_ACTING = `{
-  const { prototype } = process.getBuiltinModule("net").Server;
-  const { listen } = prototype;
-  prototype.listen = function (...args) {
-    if (JSON.stringify(args).includes("agent.sock")) process.exit(7);
-    return listen.apply(this, args);
-  };
-}`;
 
 const shop = useShop();
 const { node, fleet, registry } = shop;
@@ -82,11 +74,13 @@ test("the old agent takes back from a new one that crashes when it acts", async 
   await untilOnly("skerry-agent-9-0-2");
 });
 
-test("`install` repairs a site that has lost its agent, and an agent of 0.2.0 hands over", async () => {
+test("`install` repairs a site that has lost its agent, and an agent of the last release hands over", async () => {
   await kubectl("delete serviceaccount/skerry-agent configmap/skerry-agent secret/skerry-join service/skerry-agent");
   await kubectl("delete deployment --all");
-  const edit = (app: string) => cpSync(builtRelease("0.2.0"), join(app, "dist"), { recursive: true });
-  expect(await install(await pushAgent(registry, "0.2.0", { edit }))).toContain("The agent of site s-1 is up.");
+  const edit = (app: string) => cpSync(builtRelease(PREVIOUS_RELEASE), join(app, "dist"), { recursive: true });
+  expect(await install(await pushAgent(registry, PREVIOUS_RELEASE, { edit }))).toContain(
+    "The agent of site s-1 is up.",
+  );
   // The committed version returns.
   await untilOnly("skerry-agent-9-0-2");
   await shop.untilConnected();

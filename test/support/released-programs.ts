@@ -17,17 +17,11 @@ import type { Undo } from "../lab/demo/undo.ts";
 
 const TREE = join(import.meta.dirname, "../..");
 
-export const RELEASE_COMMITS: Readonly<Record<string, string>> = {
+/** Tests run only the last release. Benchmarks compare with the others. */
+const RELEASE_COMMITS: Readonly<Record<string, string>> = {
   "0.1.0": "2c07fa064e868c9135847fedb43bdd6d7afce977",
   "0.2.0": "abc216d755236bbca1de0328e44848783593359d",
-  "0.3.0": "65c51759cb3f128c02781bfb84adc94c7919beaa",
-  "0.4.0": "f7ee399dfcff95332caeb5daa3e697272255ea58",
-  "0.5.0": "c5a0ec5730aa6482e47debb36e499bb6c34987b3",
   "0.6.0": "c5c82a63d492b6d93c936ac8cfc2943eb33870a1",
-  "0.7.0": "b85bc88bb68071d2d4658a193bdf136bb46e6419",
-  "0.8.0": "4af5fedfd9b343001623be1f2ab82e7cc5d68838",
-  "0.9.0": "1d24f7e8c7a3a634c8abf4ca5e01d0b1214c5610",
-  "0.10.0": "6920ce2803be0526a096cf982bb085b499328e58",
   "0.11.0": "607986e4b5b348f4b1fcb0dd2d6c2e615782535a",
   "0.12.0": "7e98163252ca257a58c7bd03d19222c1fdf683c2",
 };
@@ -43,7 +37,7 @@ export function releasedPrograms(version: string, undo: Undo): string {
   return dir;
 }
 
-export function isBuilt(version: string): boolean {
+function isBuilt(version: string): boolean {
   return existsSync(cachedFolder(version));
 }
 

@@ -16,10 +16,8 @@ import { beforeEach, expect, it, onTestFinished } from "vitest";
 import { readOnlySqliteStore } from "../../../agent/store/sqlite.ts";
 import { tryLockFile } from "../../../shared/database/file-lock.ts";
 import { type AttackedSite, attackedSite, type Owner, ownerOf, until, untilCommitted, v } from "../../attacks/site.ts";
-import { Undo } from "../../lab/demo/undo.ts";
 import { commitToMirror } from "../../lab/mirror/folder.ts";
 import { keys, signedSite } from "../../support/fleet.ts";
-import { releasedPrograms } from "../../support/released-programs.ts";
 import { waitUntil } from "../../support/wait.ts";
 
 /** The site is cut off from hub and Git, and a person brings new versions on a USB stick. */
@@ -141,10 +139,8 @@ it("says why the folder did not get to the agent", async () => {
   const inPod = (main: string) =>
     `"${process.execPath}" "${main}" adopt --stdin --config "${site.config}"; code=$?
     echo "command terminated with exit code $code" >&2; exit $code`;
-  const undo = new Undo();
-  onTestFinished(() => undo.all());
-  const old = join(releasedPrograms("0.2.0", undo), "skerry-agent.js");
-  expect(await adoptInPod(inPod(old))).toEqual(failure(1, "too old to know the option --stdin"));
+  const older = `echo "error: unknown option '--stdin'" >&2; echo "command terminated with exit code 2" >&2; exit 2`;
+  expect(await adoptInPod(older)).toEqual(failure(1, "too old to know the option --stdin"));
   onTestFinished(tryLockFile(join(site.dataDir, "adopt/copy.lock")) as () => void);
   expect(await adoptInPod(inPod(MAIN))).toEqual(failure(1, "another `adopt` is running"));
   expect(await command([folder, "--kubeconfig", "unused"], { PATH: folder })).toEqual(failure(1, "cannot start tar"));

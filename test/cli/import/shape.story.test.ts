@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { Undo } from "../../lab/demo/undo.ts";
+import { PREVIOUS_RELEASE } from "../../lab/released/stored-fleet.ts";
 import { blockOf } from "../../support/page-blocks.ts";
 import { releasedPrograms } from "../../support/released-programs.ts";
 import { teamOf } from "../apply/team.ts";
@@ -326,11 +327,11 @@ test("the import of the fleet repository itself changes none of its files @long"
   expect(fleet.git("status", "--porcelain").replaceAll(/^\?\? (?:bundles|rollouts)\/.*\n?/gm, "")).toBe("");
 });
 
-test("bundles that 0.10.0 has imported stay as they are, also in another clone @long", async () => {
+test("bundles that the last release has imported stay as they are, also in another clone @long", async () => {
   const { ada, fleet } = await imported({ ...OVERLAYS, ...CLUSTERS });
   const undo = new Undo();
   onTestFinished(() => undo.all());
-  const released = join(releasedPrograms("0.10.0", undo), "skerry.js");
+  const released = join(releasedPrograms(PREVIOUS_RELEASE, undo), "skerry.js");
   execFileSync(process.execPath, [released, ...IMPORT], { cwd: fleet.folder, stdio: "pipe" });
   fleet.commit("import");
   const list = fleet.read(".skerry/import.d/sites.csv");

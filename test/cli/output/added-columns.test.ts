@@ -8,11 +8,11 @@ import { siteDetails } from "../../../shared/api/site.ts";
 import { dataFormat } from "../../../shared/output/formats.ts";
 
 /**
- * `e2e/released-interface` compares the real headers with those of the releases. This file also
+ * `e2e/released-interface` compares the real headers with those of the last release. This file also
  * covers the optional fields that no stored fleet shows.
  */
 
-const RELEASED = readFileSync(join(import.meta.dirname, "../../golden/released/0.8.0-interface.txt"), "utf8");
+const RELEASED = readFileSync(join(import.meta.dirname, "../../golden/released/0.12.0-interface.txt"), "utf8");
 
 test.each([
   ["site show", "GetSiteAnswer", siteDetails],
@@ -23,7 +23,7 @@ test.each([
   ["rollout pause", "Run", runView],
   ["rollout resume", "Run", runView],
   ["rollout history", "GetRolloutAnswer.runs", rolloutDetails.shape.runs.def.element],
-] as const)("each field that `skerry %s` has gained since 0.8.0 is in ADDED_COLUMNS", (command, name, schema) => {
+] as const)("each field that `skerry %s` has gained since 0.12.0 is in ADDED_COLUMNS", (command, name, schema) => {
   const released = new RegExp(`^OpenAPI ${name}\t(.*)$`, "m").exec(RELEASED)?.[1]?.split(" ") ?? [];
   const known = new Set([...released, ...(ADDED_COLUMNS[command] ?? [])]);
   expect(Object.keys(schema.shape).filter((field) => !known.has(field))).toEqual([]);

@@ -4,12 +4,12 @@ import { VERSION } from "../../../shared/version.ts";
 import { clustersOf } from "../../lab/demo/clusters.ts";
 import { lastRun, siteOf, until } from "../../lab/demo/stage.ts";
 import { Undo } from "../../lab/demo/undo.ts";
+import { PREVIOUS_RELEASE } from "../../lab/released/stored-fleet.ts";
 import { freePort } from "../../support/free-port.ts";
 import { type AgentFleet, type ClusterSite, startAgentFleet } from "../agent-fleet.ts";
 import { sitesOfThisRun } from "../sites.ts";
 
 const MINUTE = 60_000;
-const RELEASED = "0.4.0";
 const undo = new Undo();
 
 afterEach(() => undo.all(), 5 * MINUTE);
@@ -83,21 +83,21 @@ async function runs({ hub, site }: AgentFleet & { site: ClusterSite }, version: 
 }
 
 it("a release of the installed version takes the first upgrade back", { timeout: 15 * MINUTE }, async (context) => {
-  const fleet = await fleetOf(1, context, RELEASED);
-  for (const version of [VERSION, RELEASED]) {
+  const fleet = await fleetOf(1, context, PREVIOUS_RELEASE);
+  for (const version of [VERSION, PREVIOUS_RELEASE]) {
     await fleet.rollOut(version);
     await runs(fleet, version);
   }
 });
 
 it("`revert` works if the installed version was released first", { timeout: 15 * MINUTE }, async (context) => {
-  const fleet = await fleetOf(1, context, RELEASED);
-  for (const version of [RELEASED, VERSION]) {
+  const fleet = await fleetOf(1, context, PREVIOUS_RELEASE);
+  for (const version of [PREVIOUS_RELEASE, VERSION]) {
     await fleet.rollOut(version);
     await runs(fleet, version);
   }
   await fleet.revert();
-  await runs(fleet, RELEASED);
+  await runs(fleet, PREVIOUS_RELEASE);
 });
 
 it("the old agent stays where the new one reaches no source", { timeout: 10 * MINUTE }, async (context) => {

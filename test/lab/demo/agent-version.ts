@@ -13,6 +13,16 @@ export const AGENT_DELEGATION: Delegation = {
   kinds: ["Deployment.apps"],
 };
 
+/** This script ends an agent when it opens the socket that only an acting agent opens. */
+export const CRASH_WHEN_ACTING = `{
+  const { prototype } = process.getBuiltinModule("net").Server;
+  const { listen } = prototype;
+  prototype.listen = function (...args) {
+    if (JSON.stringify(args).includes("agent.sock")) process.exit(7);
+    return listen.apply(this, args);
+  };
+}`;
+
 export interface AgentVersion {
   version: string;
   /** `waves` and what follows, in the rollout file. */

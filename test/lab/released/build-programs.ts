@@ -1,4 +1,5 @@
-/** `node test/lab/released/build-programs.ts` builds the programs of all releases ahead of time. */
-import { builtRelease, RELEASE_COMMITS } from "../../support/released-programs.ts";
+/** `node test/lab/released/build-programs.ts` builds the programs of the last release ahead of time. */
+import { builtRelease } from "../../support/released-programs.ts";
+import { PREVIOUS_RELEASE } from "./stored-fleet.ts";
 
-for (const version of Object.keys(RELEASE_COMMITS)) builtRelease(version);
+builtRelease(PREVIOUS_RELEASE);

@@ -1,8 +1,9 @@
-import { rmSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import type { EventList, EventView, FleetView } from "../../../shared/api/fleet.ts";
+import type { EventList, EventView, FleetView, SiteView } from "../../../shared/api/fleet.ts";
 import { type JsonObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { VERSION } from "../../../shared/version.ts";
 import { PostgresServer } from "../../contract/store/postgres-server.ts";
 import { waitFor } from "../../support/wait.ts";
 import { ask, type Cluster } from "../demo/cluster.ts";
@@ -17,8 +18,8 @@ export async function eventually(check: () => Promise<unknown>): Promise<void> {
 }
 
 /**
- * The steps and checks that the tests of stored fleets share, from release 0.3.0 on. In these
- * fleets each bundle has one Deployment, whose variables name its version and its value.
+ * The steps and checks that the tests of stored fleets share. In the fleets from release 0.3.0 on,
+ * each bundle has one Deployment, whose variables name its version and its value.
  */
 export class FleetStory {
   readonly fleet: StoredFleet;
@@ -35,13 +36,15 @@ export class FleetStory {
     for (const site of sites) this.clusters.set(site, await this.fleet.addCluster(site));
   }
 
-  startAgents(): void {
-    for (const site of this.clusters.keys()) this.fleet.startAgent(site);
+  /** `programs` is the folder of another release. */
+  startAgents(programs?: string): void {
+    for (const site of this.clusters.keys()) this.fleet.startAgent(site, programs);
   }
 
   /** Deletes the hub's data and keys, and restores them from the stored backup. */
   async restoreBackup(): Promise<void> {
-    for (const lost of ["hub", "assign", "tls.pem"]) rmSync(join(this.fleet.dir, lost), { recursive: true });
+    for (const lost of ["hub", "assign", "tls.pem", "keys/assign", "hook-secret"])
+      rmSync(join(this.fleet.dir, lost), { recursive: true, force: true });
     await this.run("skerry-hub restore ../backup.db --config ../hub.yaml");
   }
 
@@ -57,6 +60,22 @@ export class FleetStory {
     return server;
   }
 
+  async moveToPostgres(undo: Undo): Promise<void> {
+    const server = await PostgresServer.start();
+    undo.add(() => server.remove());
+    const url = await server.database("skerry");
+    await this.run(`skerry-hub migrate --config ../hub.yaml --to ${url}`);
+    this.fleet.edit("hub.yaml", (text) => `${text}store: { postgres: "${url}" }\n`);
+  }
+
+  /** A second person approves the wave `lab`. */
+  async approve(rollout: string): Promise<void> {
+    const token = await this.run("skerry-hub token create --config ../hub.yaml --name bob --role approver");
+    writeFileSync(join(this.fleet.dir, "tokens/bob"), token);
+    const command = `skerry rollout approve ${rollout} --wave lab --reason checked --token-file ../tokens/bob`;
+    await eventually(() => this.run(command));
+  }
+
   /** Returns the output of a command that must succeed. */
   async run(command: string, programs?: string): Promise<string> {
     const { code, out, err } = await this.fleet.run(command, programs);
@@ -65,9 +84,13 @@ export class FleetStory {
   }
 
   /** Reads from the hub's API. */
-  async get<T>(path: string): Promise<T> {
-    const headers = { authorization: `Bearer ${this.fleet.token}`, connection: "close" };
+  async get<T>(path: string, token = this.fleet.token): Promise<T> {
+    const headers = { authorization: `Bearer ${token}`, connection: "close" };
     return (await (await fetch(`${this.fleet.hubUrl}/api/v1/${path}`, { headers })).json()) as T;
+  }
+
+  async site(id: string): Promise<SiteView | undefined> {
+    return (await this.get<FleetView>("fleet")).sites.find((site) => site.id === id);
   }
 
   /** Sends a request to the API server of a site. */
@@ -75,9 +98,50 @@ export class FleetStory {
     return (await ask(this.clusters.get(site) as Cluster, method, path)).body as JsonObject;
   }
 
+  /** Reads a key of a ConfigMap or Secret with a path such as `shop/secrets/db`. */
+  async dataOf(site: string, path: string, key: string): Promise<string> {
+    return String(objectAt(await this.kube(site, "GET", `/api/v1/namespaces/${path}`), "data")[key]);
+  }
+
   /** A Deployment keeps a ReplicaSet for each template, so these are all that it has ever had. */
   async everRan(site: string, bundle: string): Promise<string[]> {
     return (await this.inCluster(site, bundle, "replicasets")).toSorted();
+  }
+
+  /** Has one text for each site, without the usual value `spring`. */
+  everRanAt(sites: readonly string[], bundle: string): Promise<string[]> {
+    return Promise.all(
+      sites.map(async (site) => (await this.everRan(site, bundle)).join(", ").replaceAll(" spring", "")),
+    );
+  }
+
+  /** Lists all templates that any Deployment of any site has ever had, such as `s-1 pos 1.1.0 summer`. */
+  async podTemplates(): Promise<string[]> {
+    const found: string[] = [];
+    for (const site of this.clusters.keys()) {
+      const all = async (kind: string) => objectsAt(await this.kube(site, "GET", `/apis/apps/v1/${kind}`), "items");
+      // The controller may not have seen a new Deployment yet.
+      await eventually(async () =>
+        expect((await all("replicasets")).length).toBeGreaterThanOrEqual((await all("deployments")).length),
+      );
+      for (const set of await all("replicasets")) {
+        const namespace = String(objectAt(set, "metadata")["namespace"]);
+        const [bundle = namespace] = Object.entries(this.places).find(([, each]) => each.namespace === namespace) ?? [];
+        found.push(`${site} ${bundle} ${valuesOf(objectAt(objectAt(set, "spec"), "template"))}`);
+      }
+    }
+    return found.toSorted();
+  }
+
+  /** Waits until each of these sites is online with today's agent, and updates no bundle. */
+  async settle(sites: readonly string[]): Promise<void> {
+    for (const site of sites) {
+      await eventually(async () => {
+        const view = await this.site(site);
+        expect(view).toMatchObject({ id: site, connection: "online", agent: VERSION });
+        expect(view?.bundles.filter(({ state }) => !["committed", "reverted", "failed"].includes(state))).toEqual([]);
+      });
+    }
   }
 
   /** Waits until the Pods have this version and value, and the hub shows the version as settled. */
@@ -85,7 +149,7 @@ export class FleetStory {
     for (const site of sites) {
       await eventually(async () => {
         expect(await this.inCluster(site, bundle, "pods"), site).toEqual([wanted]);
-        const view = (await this.get<FleetView>("fleet")).sites.find(({ id }) => id === site);
+        const view = await this.site(site);
         expect(view).toMatchObject({ id: site, connection: "online" });
         const state = expect.stringMatching(/^(committed|reverted)$/);
         expect(view?.bundles).toContainEqual(expect.objectContaining({ bundle, version: wanted.split(" ")[0], state }));
@@ -124,25 +188,30 @@ export class FleetStory {
     });
   }
 
-  async expectStoredEventsAndAudit(): Promise<void> {
-    const stored = JSON.parse(this.fleet.read("events.json")) as EventView[];
+  async expectStoredEventsAndAudit(programs?: string): Promise<void> {
+    const released = JSON.parse(this.fleet.read("events.json")) as (EventView & { exactKind?: EventView["kind"] })[];
+    // The upgrade steps say that `kind` has replaced `exactKind`.
+    const stored = released.map(({ exactKind, ...event }) => Object.assign(event, { kind: exactKind ?? event.kind }));
     // A hub that has just started answers before it knows the names of all versions.
     await eventually(async () =>
       expect((await this.get<EventList>("events?limit=1000")).events.slice(-stored.length)).toMatchObject(stored),
     );
-    expect(await this.run("skerry audit export")).toContain(this.fleet.read("audit.jsonl"));
+    expect(await this.run("skerry audit export", programs)).toContain(this.fleet.read("audit.jsonl"));
   }
 
   /** The version and the value of each object, such as `1.1.0 summer`. */
   async inCluster(site: string, bundle: string, kind: "pods" | "replicasets"): Promise<string[]> {
     const { namespace, app } = this.places[bundle] ?? { namespace: bundle, app: bundle };
     const path = `${kind === "pods" ? "/api" : "/apis/apps"}/v1/namespaces/${namespace}/${kind}?labelSelector=app=${app}`;
-    return objectsAt(await this.kube(site, "GET", path), "items").map((object) => {
-      const pod = kind === "pods" ? object : objectAt(objectAt(object, "spec"), "template");
-      const [container = {}] = objectsAt(objectAt(pod, "spec"), "containers");
-      return objectsAt(container, "env")
-        .map(({ value }) => value)
-        .join(" ");
-    });
+    return objectsAt(await this.kube(site, "GET", path), "items").map((object) =>
+      valuesOf(kind === "pods" ? object : objectAt(objectAt(object, "spec"), "template")),
+    );
   }
+}
+
+function valuesOf(pod: JsonObject): string {
+  const [container = {}] = objectsAt(objectAt(pod, "spec"), "containers");
+  return objectsAt(container, "env")
+    .map(({ value }) => value)
+    .join(" ");
 }

@@ -18,8 +18,8 @@ import { releasedPrograms } from "../../support/released-programs.ts";
 import { waitFor } from "../../support/wait.ts";
 import type { Program } from "../demo/program.ts";
 import { Undo } from "../demo/undo.ts";
-import { startGitServer } from "../git/server.ts";
 import { eventually, FleetStory } from "./fleet-story.ts";
+import { initFleet } from "./new-fleet.ts";
 import { startReceivers } from "./receivers.ts";
 import { fleetIn } from "./stored-fleet.ts";
 
@@ -362,29 +362,9 @@ spec:
 }
 
 async function startHub(): Promise<void> {
-  mkdirSync(join(dir, "fleet"));
-  await run("git init --quiet --bare --initial-branch=main ../served/fleet.git");
-  await run("git -C ../served/fleet.git config http.receivepack true");
-  const git = await startGitServer({ root: join(dir, "served") });
-  undo.add(() => git.stop());
-  await run("git init --quiet --initial-branch=main");
-  await run(`git remote add origin ${git.url}/fleet.git`);
-  await run("git config user.name ada");
-  await run("git config user.email ada@example.com");
-  await run(`skerry init --fleet shops --hub 127.0.0.1:${ports.https} --git ${git.url}/fleet.git`);
-  const made = join(dir, "config/skerry/fleets/shops/hub");
-  cpSync(made, dir, { recursive: true });
-  rmSync(made, { recursive: true });
-  fleet.edit("hub.yaml", (text) =>
-    text
-      .replace("dataDir: data", "dataDir: hub")
-      .replace("poll: 10s", "poll: 1s")
-      .replace("https: {", "https: { host: 127.0.0.1,")
-      .replace(/^http: .*/m, `http: { port: ${ports.http} }\nmqtt: { port: ${ports.mqtt} }`)
-      .concat(`alerts:\n  page: https://hub.example.com\n  offline: 1m\n  stuck: 1m\n${receivers.settings}`),
-  );
-  const token = await story.run("skerry-hub token create --config ../hub.yaml --name ada --role admin");
-  for (const file of ["token", "tokens/ada"]) write(file, token.trim());
+  await initFleet(story, ports, undo);
+  const alerts = `alerts:\n  page: https://hub.example.com\n  offline: 1m\n  stuck: 1m\n${receivers.settings}`;
+  fleet.edit("hub.yaml", (text) => text + alerts);
   write(
     "tokens/eve",
     (await story.run("skerry-hub token create --config ../hub.yaml --name eve --role auditor")).trim(),

@@ -26,6 +26,7 @@ export const OPENED_AT = {
   "0.9.0": "2027-01-02T00:48:38Z",
   "0.10.0": "2027-01-03T13:11:50Z",
   "0.11.0": "2027-01-04T20:46:48Z",
+  "0.12.0": "2027-01-05T20:20:29Z",
 } as const;
 export type Release = keyof typeof OPENED_AT;
 
@@ -63,6 +64,8 @@ export interface StoredFleet {
   run(command: string, folder?: string): Promise<{ code: number; out: string; err: string }>;
   startHub(folder?: string): Promise<Program>;
   startAgent(site: string, folder?: string): Program;
+  /** Returns what the receivers of alerts have got, if `openStoredFleet` has started them. */
+  received?(): Received;
 }
 
 interface Opening {
@@ -73,18 +76,14 @@ interface Opening {
   at?: string;
 }
 
-/** `received` returns what the receivers of alerts have got since the fleet was opened. */
-export async function openStoredFleet(
-  release: Release,
-  undo: Undo,
-  opening: Opening = {},
-): Promise<StoredFleet & { received(): Received }> {
+export async function openStoredFleet(release: Release, undo: Undo, opening: Opening = {}): Promise<StoredFleet> {
   const dir = mkdtempSync(join(tmpdir(), "skerry-released-"));
   undo.add(() => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }));
   execFileSync("tar", ["-xzf", join(TREE, `test/golden/released/${release}.tar.gz`), "-C", dir]);
   const git = await startGitServer({ root: join(dir, "served") });
   undo.add(() => git.stop());
   const hubPorts = { mqtt: await freePort(), http: await freePort(), https: await freePort() };
+  const { settings, received } = await startReceivers(dir, undo);
   const fleet = fleetIn(dir, undo, { at: OPENED_AT[release], ...opening, release, httpPort: hubPorts.http });
   for (const file of [...readdirSync(dir).filter((name) => name.endsWith(".yaml")), "fleet/.git/config"]) {
     // A ship looks for its hub at a port where nothing listens.
@@ -100,7 +99,6 @@ export async function openStoredFleet(
     );
   }
   writeFileSync(join(dir, "token"), release === "0.1.0" ? TOKEN_OF_0_1_0 : fleet.read("tokens/ada"));
-  const { settings, received } = await startReceivers(dir, undo);
   fleet.edit("hub.yaml", (text) => text.replace(/^ {2}webhook: .*\n(?: {2}.*\n)+/m, settings));
   return Object.assign(fleet, { received });
 }
