@@ -25,6 +25,7 @@ import {
   type FleetVerbAnswer,
   fleetVerbAnswer,
   meView,
+  type Problem,
   type ProblemCode,
   problem,
   type SiteVerbAnswer,
@@ -65,6 +66,10 @@ const ANSWER_MAX_BYTES = 256 * 1024 * 1024;
 const PROBLEM_MAX_BYTES = 64 * 1024;
 const EVENTS_PER_PAGE = 500;
 const UNAUTHORIZED = [401, 403];
+/** A load balancer answers like this while it has no hub, or if the hub dies with a request. */
+const GATEWAY_ERRORS: ReadonlySet<number> = new Set([502, 503, 504]);
+/** These requests use POST, but only ask a site for something. */
+const QUESTIONS = /\/(?:logs|result)$/;
 const UNTRUSTED =
   "run this in the fleet repository, and let --hub be the address in its root, which pins the certificate";
 
@@ -75,7 +80,7 @@ interface EventQuery {
   before?: number | undefined;
 }
 
-type Request = Pick<HttpRequest, "method" | "headers" | "body">;
+type Request = Pick<HttpRequest, "method" | "headers" | "body" | "onSend">;
 
 /** An address at which the hub may be, with the person's login there. */
 interface Candidate {
@@ -104,6 +109,8 @@ export class HubClient {
   #candidates: Promise<Candidate[]> | undefined;
   #connection: Promise<Connection> | undefined;
   #isNewEnough = false;
+  /** Becomes true when the hub has answered a request without an error. */
+  hasAnswered = false;
   /**
    * After the first answer, this is when the certificate of the hub or its proxy expires, in ms.
    */
@@ -118,6 +125,13 @@ export class HubClient {
   async close(): Promise<void> {
     this.#closing.abort();
     (await this.#connection?.catch(() => undefined))?.http.close();
+  }
+
+  /** Makes the next request look for the hub again, which may be at another address by now. */
+  async reconnect(): Promise<void> {
+    const connection = this.#connection;
+    this.#connection = undefined;
+    (await connection?.catch(() => undefined))?.http.close();
   }
 
   /** Returns the hub's URL, with the certificate that the fleet repository's root pins. */
@@ -166,8 +180,7 @@ export class HubClient {
 
   async fleet(bundle?: string): Promise<FleetExport> {
     const { fleetExport } = await import("../shared/api/fleet-export.ts");
-    const parts = { with: "scope", health: "true", timing: "true", steps: "true", choice: "true" };
-    return this.get(fleetExport, "/api/v1/fleet/export", { ...parts, bundle });
+    return this.get(fleetExport, "/api/v1/fleet/export", { bundle });
   }
 
   sites(): Promise<FleetView> {
@@ -314,11 +327,29 @@ export class HubClient {
     const isApi = path.startsWith("/api/");
     // An old hub would carry out a change before its answer shows that it is too old.
     if (isApi && request.method !== undefined && !this.#isNewEnough) await this.#request(meView, "/api/v1/me");
-    const answer = await this.#ask(path, request);
+    const isChange = isApi && request.method !== undefined && !QUESTIONS.test(path);
+    const answer = await (isChange ? this.#askForChange(path, request) : this.#ask(path, request));
     const body = parseAnswer(answer);
     if (isApi) this.#requireNewEnough(answer);
-    if (answer.status < 300) return validate(schema, body, "answer");
-    throw this.#refusal(answer, (await this.#connect()).login);
+    if (answer.status >= 300) throw this.#refusal(answer, (await this.#connect()).login);
+    this.hasAnswered = true;
+    return validate(schema, body, "answer");
+  }
+
+  /**
+   * Once a change may have reached the hub, only the hub's own answer proves that it has failed. A
+   * hub that was frozen even carries it out after this program has given up.
+   */
+  async #askForChange(path: string, request: Request): Promise<Answer> {
+    let sends = 0;
+    const answer = await this.#ask(path, { ...request, onSend: () => void (sends += 1) }).catch((cause: unknown) => {
+      throw sends === 0 || !(cause instanceof AppError) ? cause : unknownOutcome(cause);
+    });
+    if (answer.status < 300) return answer;
+    // A request is sent again if its connection breaks, and the hub may have read the first one.
+    const isCertain = sends === 1 && (answer.status < 500 || isUnavailable(answer));
+    if (isCertain) return answer;
+    throw unknownOutcome(new AppError("unreachable", `the answer is ${summaryOf(answer)}`, { where: answer.where }));
   }
 
   /** Throws `unsupported` if the hub is of an older release than this program. */
@@ -427,7 +458,38 @@ function unreachable(where: string): (cause: unknown) => never {
   };
 }
 
-function parseAnswer({ status, text, where }: Answer): unknown {
+function unknownOutcome(cause: AppError): AppError {
+  const message = `${cause.message}. It is unknown whether the hub has carried out the command, or will still do so`;
+  return new AppError("unreachable", message, {
+    where: cause.where,
+    fix: "when the hub answers again, look for the command in `skerry fleet events`, and repeat it if it is missing",
+    cause,
+  });
+}
+
+/** Returns null if something else than the hub has written the answer. */
+function problemIn({ text }: Answer): Problem | null {
+  try {
+    return problem.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
+
+/** With this answer, the hub itself says what has become of the request. */
+function isUnavailable(answer: Answer): boolean {
+  return answer.status === 503 && problemIn(answer) !== null;
+}
+
+function summaryOf(answer: Answer): string {
+  const detail = problemIn(answer)?.detail;
+  return detail === undefined ? `HTTP ${answer.status}` : `"${detail}"`;
+}
+
+function parseAnswer(answer: Answer): unknown {
+  const { status, text, where } = answer;
+  if (GATEWAY_ERRORS.has(status) && problemIn(answer) === null)
+    throw new AppError("unreachable", `cannot reach the hub: a proxy answers HTTP ${status}`, { where });
   try {
     return JSON.parse(text);
   } catch (cause) {

@@ -163,6 +163,7 @@ inspect:
   - ends-soon.ts
   - exclusive-sites.ts
   - field-changes.ts
+  - outlast-hub.ts
   - planned-changes.ts
   - read-events.ts
   - read-status.ts

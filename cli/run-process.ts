@@ -10,16 +10,23 @@ export interface ProcessResult {
   stderr: string;
 }
 
+interface ProcessOptions extends ExecFileOptions {
+  input?: string | Uint8Array;
+  /** This is called whenever the program has written to stderr. */
+  onStderr?(): void;
+}
+
 export function runProcess(
   file: string,
   args: readonly string[],
-  { input = "", ...options }: ExecFileOptions & { input?: string | Uint8Array } = {},
+  { input = "", onStderr, ...options }: ProcessOptions = {},
 ): Promise<ProcessResult> {
   return new Promise((resolve) => {
     const all = { maxBuffer: Number.POSITIVE_INFINITY, ...options, encoding: "buffer" } as const;
     const child = execFile(file, [...args], all, (error, stdout, stderr) =>
       resolve({ error, stdout, stderr: stderr.toString() }),
     );
+    if (onStderr !== undefined) child.stderr?.on("data", onStderr);
     // A program that exits before it has read its input closes the pipe.
     child.stdin?.on("error", () => {});
     child.stdin?.end(input);

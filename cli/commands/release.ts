@@ -15,13 +15,14 @@ import { allVersions, readHistory } from "../git/bundle-history.ts";
 import { branchHead } from "../git/repository.ts";
 import type { HubOptions } from "../hub-client.ts";
 import { HubClient } from "../hub-client.ts";
+import { outlastHub } from "../inspect/outlast-hub.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
 import { release } from "../release/run-release.ts";
 import { withWarningsLast } from "../release/warnings-last.ts";
 import { differentValueWarnings } from "../secrets/different-values.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { collect, withHubAddress, withMessageOption } from "./options.ts";
-import { findRun, parseDuration, watchRollout } from "./rollout/status.ts";
+import { findRun, IN_PROGRESS, parseDuration, watchRollout } from "./rollout/status.ts";
 
 export interface WatchOptions extends HubOptions {
   watch?: true;
@@ -187,7 +188,13 @@ export async function watchRollouts(
   for (const { name, bundle, version } of rollouts) {
     if ((await watchRollout(context, name, { ...options, version, pushed, for: end - performance.now() })) !== 0)
       return false;
-    const run = await findRun(new HubClient(context, options), name);
+    const hub = new HubClient(context, options);
+    const answer = await outlastHub(context, hub, () => findRun(hub, name), end);
+    if (answer.kind === "no answer") {
+      context.setExitCode(IN_PROGRESS);
+      return false;
+    }
+    const run = answer.value;
     const published = allVersions(await readHistory(repository, bundle)).find((each) => each.version === version);
     // A later push may have started the next run by now.
     if (run.digest === published?.digest || (run.version !== version && !run.recordsOnly)) continue;

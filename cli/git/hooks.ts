@@ -1,3 +1,4 @@
+import { existsSync, readFileSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,7 +16,8 @@ export async function runWithHooks(folder: string, args: readonly string[], opti
   const scratch = await mkdtemp(join(tmpdir(), "skerry-hooks-"));
   const trace = join(scratch, "trace");
   try {
-    await runGit(folder, args, { ...options, env: { ...options.env, GIT_TRACE2_EVENT: trace } });
+    const isBusy = (): boolean => existsSync(trace) && isHookRunning(readFileSync(trace, "utf8"));
+    await runGit(folder, args, { ...options, isBusy, env: { ...options.env, GIT_TRACE2_EVENT: trace } });
   } catch (cause) {
     const hook = failedHook(await readFile(trace, "utf8").catch(() => ""));
     if (hook === undefined || !(cause instanceof AppError)) throw cause;
@@ -32,12 +34,21 @@ export async function runWithHooks(folder: string, args: readonly string[], opti
 
 /** See https://git-scm.com/docs/api-trace2#_event_format */
 function failedHook(trace: string): string | undefined {
-  // A child's id is unique only within the Git process that `sid` names.
-  const childOf = (line: string) => `${/"sid":"[^"]*"/.exec(line)} ${/"child_id":\d+/.exec(line)}`;
   const lines = trace.split("\n");
   const failed = new Set(lines.filter((line) => /"event":"child_exit".*"code":(?!0\b)/.test(line)).map(childOf));
   return lines
     .filter((line) => failed.has(childOf(line)))
     .map((line) => /"hook_name":"([^"]+)"/.exec(line)?.[1] ?? "")
     .find((hook) => REFUSING_HOOKS.has(hook));
+}
+
+function isHookRunning(trace: string): boolean {
+  const lines = trace.split("\n");
+  const ended = new Set(lines.filter((line) => line.includes('"event":"child_exit"')).map(childOf));
+  return lines.some((line) => line.includes('"hook_name":') && !ended.has(childOf(line)));
+}
+
+/** A child's id is unique only within the Git process that `sid` names. */
+function childOf(line: string): string {
+  return `${/"sid":"[^"]*"/.exec(line)} ${/"child_id":\d+/.exec(line)}`;
 }

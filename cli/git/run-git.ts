@@ -2,12 +2,25 @@ import { spawn } from "node:child_process";
 import type { Writable } from "node:stream";
 import { AppError, type ErrorCode } from "../../shared/errors.ts";
 import { inOneLine, type ProcessResult, runProcess } from "../run-process.ts";
+import { watchForSilence } from "./silence-watch.ts";
+
+/** This leaves a person the time to enter a password, during which Git is silent too. */
+const SILENCE_MS = 120_000;
+const TRANSFERS: ReadonlySet<string> = new Set(["fetch", "ls-remote", "push"]);
+/** In a partial clone, other commands download files too. Git can limit that only for HTTP. */
+const HTTP_LIMIT = { GIT_HTTP_LOW_SPEED_LIMIT: "1", GIT_HTTP_LOW_SPEED_TIME: String(SILENCE_MS / 1000) };
+const PROGRESS =
+  /^(?:remote: )?(?:[A-Z][a-z]+ (?:objects|deltas|connectivity): +\d|Delta compression |Total \d).*[\r\n]+/gm;
 
 export interface GitOptions {
   input?: string | Uint8Array;
   env?: Readonly<Record<string, string>>;
   /** This error code is thrown if git fails. The default is `storage`. */
   failure?: ErrorCode;
+  /** A transfer ends with `unreachable` if the server is silent for this long. */
+  silenceMs?: number;
+  /** Returns true while Git waits for something on this machine, and not for the server. */
+  isBusy?(): boolean;
 }
 
 /**
@@ -16,13 +29,32 @@ export interface GitOptions {
  * error.
  */
 export async function runGit(folder: string, args: readonly string[], options: GitOptions = {}): Promise<Buffer> {
+  if (TRANSFERS.has(args[0] ?? "")) return await transfer(folder, args, options);
   const { input = "" } = options;
-  return outputOf(
-    await runProcess("git", ["-C", folder, ...args], { env: envOf(options), input }),
-    folder,
-    args,
-    options,
-  );
+  const result = await runProcess("git", ["-C", folder, ...args], { env: { ...HTTP_LIMIT, ...envOf(options) }, input });
+  return outputOf(result, folder, args, options);
+}
+
+async function transfer(folder: string, args: readonly string[], options: GitOptions): Promise<Buffer> {
+  const { input = "", silenceMs = SILENCE_MS, isBusy } = options;
+  const [command = "", ...rest] = args;
+  // Git does not trace what it uploads, so only the progress shows that a push goes on.
+  const shown = command === "push" ? [command, "--progress", ...rest] : args;
+  const watch = watchForSilence(silenceMs, isBusy);
+  const result = await runProcess("git", ["-C", folder, ...shown], {
+    env: { ...envOf(options), ...watch.env },
+    input,
+    signal: watch.signal,
+    onStderr: watch.noteActivity,
+  }).finally(watch.end);
+  if (result.error?.name === "AbortError") {
+    const message = `git ${command} was stopped, because the Git server has been silent for ${silenceMs / 1000} s`;
+    throw new AppError("unreachable", message, {
+      where: folder,
+      fix: "check the network and the server with `git ls-remote`, and run this command again",
+    });
+  }
+  return outputOf({ ...result, stderr: result.stderr.replaceAll(PROGRESS, "") }, folder, args, options);
 }
 
 export interface RunningGit {
@@ -33,7 +65,7 @@ export interface RunningGit {
 
 /** Starts git for a dialogue, or for output that may not fit into memory. */
 export function startGit(folder: string, args: readonly string[], options: GitOptions = {}): RunningGit {
-  const child = spawn("git", ["-C", folder, ...args], { env: envOf(options) });
+  const child = spawn("git", ["-C", folder, ...args], { env: { ...HTTP_LIMIT, ...envOf(options) } });
   let stderr = "";
   child.stderr.on("data", (chunk: Buffer) => void (stderr += chunk.toString()));
   // If git exits before it has read its input, its own message says why.

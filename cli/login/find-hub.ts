@@ -7,8 +7,9 @@ const PREFERENCE_MS = 1_000;
 const ANSWER_MAX_BYTES = 64 * 1024;
 
 /**
- * Chooses the first of the root's addresses at which a web server answers. A root does not say
- * which of its addresses are MQTT clusters, so these requests carry no token.
+ * Chooses the first of the root's addresses at which a web server answers, and prefers a hub that
+ * is ready. A root does not say which of its addresses are MQTT clusters, so these requests carry
+ * no token.
  */
 export async function findHub<T extends { server: HttpClientOptions }>(
   candidates: readonly T[],
@@ -18,12 +19,17 @@ export async function findHub<T extends { server: HttpClientOptions }>(
   if (only !== undefined && candidates.length === 1) return only;
   signal.throwIfAborted();
   const probes = candidates.map((candidate) => ({ candidate, http: new HttpClient(candidate.server) }));
+  const ended = new AbortController();
   const close = () => {
+    ended.abort();
     for (const { http } of probes) http.close();
   };
   signal.addEventListener("abort", close);
   const answers = probes.map(async ({ candidate, http }) => {
-    await http.request({ url: `${candidate.server.url}/readyz`, maxBytes: ANSWER_MAX_BYTES, expects: [401, 403] });
+    const url = `${candidate.server.url}/readyz`;
+    const { status } = await http.request({ url, maxBytes: ANSWER_MAX_BYTES, expects: [401, 403] });
+    // After a failover, a former leader or a load balancer without a hub may still answer.
+    if (status >= 500) await sleep(2 * PREFERENCE_MS, null, { signal: ended.signal });
     return candidate;
   });
   try {

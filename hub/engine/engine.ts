@@ -4,6 +4,7 @@ import { AppError } from "../../shared/errors.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { BUILT_AT } from "../../shared/process/built-at.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
+import { withTimeout } from "../../shared/process/with-timeout.ts";
 import type { Bus, BusEvents } from "../broker/bus.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
 import { missingAtStart } from "../fleet/gaps.ts";
@@ -70,6 +71,8 @@ const RESTS_FROM_SITES = 200;
  * `skerry` waits 30 s for an answer. A command that `skerry` reports as failed must not run later.
  */
 const COMMAND_WAIT_MS = 20_000;
+/** People must be able to see and pause runs while the Git server is slow or silent. */
+const FIRST_POLL_MS = 10_000;
 const SYNC_TIMEOUT_MS = 60_000;
 const MAX_CONNECTION_CHANGES = 1_000;
 const MAX_FAULTS = 50_000;
@@ -107,6 +110,9 @@ export class Engine implements HubPort, BusEvents {
    */
   private lastTime = Number.POSITIVE_INFINITY;
   private stopped = false;
+  private hasDecided = false;
+  private readonly firstDecision = Promise.withResolvers<void>();
+  private readonly firstPoll = Promise.withResolvers<void>();
   /** This is a time of the monotonic clock. */
   private startedAt = Number.POSITIVE_INFINITY;
 
@@ -139,7 +145,22 @@ export class Engine implements HubPort, BusEvents {
     this.runInBackground(() => this.noteMissingSites());
     this.runInBackground(() => this.followTime().then(pauseIfRestored).finally(resume));
     this.onTimer();
+    this.runInBackground(async () => this.firstDecision.resolve());
     this.repositoryPoller.start();
+  }
+
+  /**
+   * Resolves when the first decision and the first poll have ended, also if they have failed.
+   * Before that, `read` lacks the stored runs and the names of versions.
+   */
+  async whenStarted(): Promise<void> {
+    await this.firstDecision.promise;
+    await withTimeout(this.firstPoll.promise, { clock: this.options.clock, ms: FIRST_POLL_MS, whenLate: () => {} });
+  }
+
+  /** Only a decision gives the stored runs their status. */
+  knowsRuns(): boolean {
+    return this.hasDecided;
   }
 
   private async noteMissingSites(): Promise<void> {
@@ -157,6 +178,7 @@ export class Engine implements HubPort, BusEvents {
     this.errors.end();
     this.wakeTimer.stop();
     this.repositoryPoller.stop();
+    this.firstPoll.resolve();
     this.inbox.flush();
     await this.publisher.stop();
     await this.queue.finished();
@@ -506,6 +528,7 @@ export class Engine implements HubPort, BusEvents {
       const assignments = await signAssignments(this.signer, decision.sets);
       const notices = [...(more.notices ?? []), ...decision.notices];
       if (input.command === undefined) state.setStatusesOfStoredRuns(decision);
+      this.hasDecided = true;
       const rows = { runs: state.runRows(runs), obsoleteDiffs: this.diffCollector.obsoleteRuns(runs) };
       const batch = { ...more, ...rows, archive, rollouts, crashes, assignments, notices, audit };
       await this.commit("decide", batch, () => state.applyDecision(decision));
@@ -582,7 +605,8 @@ export class Engine implements HubPort, BusEvents {
   private onPoll(read: RepositoryState | null, message: string | null): Promise<void> {
     this.repositoryState = read ?? this.repositoryState;
     const notices = message === null ? [] : [notice(this.options.clock.now(), "source", message)];
-    return this.queue.run(() => this.storeRepository(notices)).catch((error) => this.errors.add(error));
+    const stored = this.queue.run(() => this.storeRepository(notices));
+    return stored.catch((error) => this.errors.add(error)).finally(this.firstPoll.resolve);
   }
 
   /**

@@ -43,6 +43,11 @@ export interface ApiOptions extends ViewSources {
    * leader.
    */
   isLeading?(): boolean;
+  /**
+   * Waits for the end of the hub's start, and says whether it could evaluate its runs. Without the
+   * function, the hub is ready at once.
+   */
+  knowsRuns?(): Promise<boolean>;
   host: string;
   /** With 0, the system picks a free port. With undefined, the hub listens only at `https`. */
   port: number | undefined;

@@ -5,7 +5,7 @@ import { stream } from "hono/streaming";
 import type { RevertView } from "../../shared/api/fleet.ts";
 import { formatError } from "../../shared/errors.ts";
 import { jobsOfRollbackRun } from "../rollout/model/purpose.ts";
-import { exportChoice, exportFleet, exportUpgrades } from "../views/fleet/fleet-export.ts";
+import { exportFleet } from "../views/fleet/fleet-export.ts";
 import { currentFleet } from "../views/fleet/fleet-view.ts";
 import { currentStatus } from "../views/fleet/status-view.ts";
 import { pageEvents } from "../views/pages/page-view.ts";
@@ -54,6 +54,7 @@ const VERB_MAX_BYTES = 16 * 1024;
 /** Each stream needs a socket and a copy of the view. */
 const MAX_STREAMS = 200;
 const MAX_STREAMS_PER_SENDER = 50;
+const RUNS_UNKNOWN = "the hub is not ready, because it could not evaluate its runs since its start";
 
 /**
  * All routes except the two probes require a Host header with a name of this hub. With `siteLogin`,
@@ -70,11 +71,12 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     for (const [name, value] of Object.entries(SECURITY_HEADERS)) context.res.headers.set(name, value);
   });
   app.get("/livez", (context) => context.text("ok\n"));
-  app.get("/readyz", (context) =>
-    options.isLeading?.() === false
-      ? context.text("the lease of this hub has ended, because it cannot write to its database\n", 503)
-      : context.text("ok\n"),
-  );
+  app.get("/readyz", async (context) => {
+    if ((await options.knowsRuns?.()) === false) return context.text(`${RUNS_UNKNOWN}\n`, 503);
+    if (options.isLeading?.() === false)
+      return context.text("the lease of this hub has ended, because it cannot write to its database\n", 503);
+    return context.text("ok\n");
+  });
   if (siteLogin === undefined) addOpenMetrics(app, options);
   app.use(async (context, next) => {
     const host = context.req.header("host");
@@ -82,6 +84,13 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     if (isAllowedHost(host, hosts)) return next();
     return problemResponse("misdirected", `${host} is not a name of this hub`, {
       fix: `use one of: ${[...hosts].join(", ")}; or add it to \`${siteLogin ? "tls" : "http"}.names\` of the hub's configuration`,
+    });
+  });
+
+  app.use("/api/*", async (_, next) => {
+    if ((await options.knowsRuns?.()) !== false) return next();
+    return problemResponse("unavailable", RUNS_UNKNOWN, {
+      fix: "try again; if that fails too, run `skerry-hub doctor`",
     });
   });
 
@@ -121,22 +130,9 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   app.get("/api/v1/agents", (context) =>
     json(context, listAgents(seenBy(context).hub.read(), context.req.query("bundle"))),
   );
-  app.get("/api/v1/fleet/export", (context) => {
-    const snapshot = seenBy(context).hub.read();
-    const asks = (name: string): boolean => context.req.query(name) === "true";
-    const exported = exportFleet(
-      snapshot,
-      context.req.query("with") === "scope",
-      asks("health"),
-      asks("timing"),
-      context.req.query("bundle"),
-    );
-    return largeJson(context, {
-      ...exported,
-      ...(asks("steps") && { upgrades: exportUpgrades(snapshot) }),
-      ...(asks("choice") && { choice: exportChoice(snapshot) }),
-    });
-  });
+  app.get("/api/v1/fleet/export", (context) =>
+    largeJson(context, exportFleet(seenBy(context).hub.read(), context.req.query("bundle"))),
+  );
   app.get("/api/v1/rollouts/:name/runs/:id/diffs/:hash", async (context) => {
     const { name, id, hash } = context.req.param();
     const seen = seenBy(context).hub;

@@ -52,8 +52,8 @@ export interface RunningHub {
   mqttUrl: string;
   /** Resolves when another hub has taken the lease, which means that this hub has to stop. */
   lost: Promise<void>;
-  /** This is false while the lease has expired. */
-  isLeading(): boolean;
+  /** This is false while the lease has expired, and until the hub has evaluated its runs. */
+  isReady(): boolean;
   metrics(): Promise<string>;
   stop(): Promise<void>;
 }
@@ -246,10 +246,13 @@ export async function runHub(
       counters,
       ...health,
     };
-    const metrics = () => hubMetrics(sources);
+    let hasStarted = false;
+    const started = engine.whenStarted().then(() => void (hasStarted = true));
+    const metrics = () => started.then(() => hubMetrics(sources));
     const api = await apiServer({
       hub: engine,
       isLeading,
+      knowsRuns: () => started.then(() => engine.knowsRuns()),
       joins,
       connections: () => bus.connections(),
       host,
@@ -290,7 +293,7 @@ export async function runHub(
       cleanups.push(statuses.stop);
     }
     if (config.alerts !== undefined) {
-      alerts = await startAlerts(config.alerts, { sources, stored: stored.alerts, writer, environment });
+      alerts = await startAlerts(config.alerts, { sources, started, stored: stored.alerts, writer, environment });
       cleanups.push(async () => alerts?.stop());
     }
     for (const [key, { host: plainHost }] of Object.entries(plainPorts(config))) {
@@ -303,7 +306,8 @@ export async function runHub(
     cleanups.push(() => trouble.stop());
     checkPins();
     engine.start(leaderLease.fence(bus));
-    return { url: api.url, httpsUrl: api.httpsUrl, mqttUrl: bus.url, lost: leaderLease.lost, isLeading, metrics, stop };
+    const isReady = () => isLeading() && hasStarted && engine.knowsRuns();
+    return { url: api.url, httpsUrl: api.httpsUrl, mqttUrl: bus.url, lost: leaderLease.lost, isReady, metrics, stop };
   } catch (error) {
     await stop();
     throw error;

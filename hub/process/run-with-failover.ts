@@ -20,7 +20,7 @@ export async function runWithFailover(
     config.monitoring &&
     (await monitoringServer({
       ...config.monitoring,
-      isLeading: () => leader?.isLeading() === true,
+      isLeading: () => leader?.isReady() === true,
       hasStarted: () => hasLed || group.isPrepared,
       metrics: () => leader?.metrics() ?? standbyMetrics(),
       log,

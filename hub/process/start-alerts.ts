@@ -12,6 +12,8 @@ import type { HubEnvironment } from "./environment.ts";
 
 interface AlertParts {
   sources: MetricsSources;
+  /** Until this resolves, the sources lack the runs, and the alerts about them would end. */
+  started: Promise<void>;
   stored: AlertState;
   writer: Pick<Writer, "commit">;
   environment: HubEnvironment;
@@ -19,7 +21,7 @@ interface AlertParts {
 
 export async function startAlerts(
   config: AlertsConfig,
-  { sources, stored, writer, environment }: AlertParts,
+  { sources, started, stored, writer, environment }: AlertParts,
 ): Promise<Alerts> {
   const { read, counters, backupAt } = sources;
   const times = {
@@ -34,6 +36,7 @@ export async function startAlerts(
     stored,
     receivers: await receiversOf(config, { clock: environment.clock, proxy: process.env }),
     problems: async () => {
+      await started;
       await backupAt();
       return problemsOf(read(), counters.lastRefusals, times);
     },

@@ -116,7 +116,7 @@ export async function connectPostgres(access: PostgresAccess, journal: Journal):
         const query = queryOver(client, queryMs);
         [, result] = await Promise.all([query(BEGIN), work(query)]);
         journal(effect, "between");
-        await query("COMMIT");
+        await query("COMMIT").catch(withUnknownOutcome);
         isFailed = false;
       } finally {
         // Closing the connection rolls the transaction back. A new connection may reach another
@@ -183,6 +183,13 @@ function tlsAttempts(mode: string | undefined, parsed: Tls | undefined, ca: stri
   const unverified = { ...(typeof parsed === "object" && parsed), rejectUnauthorized: false };
   if (mode === "allow") return [false, unverified];
   return mode === "prefer" || parsed === undefined ? [unverified, false] : [parsed];
+}
+
+/** The server may have committed the transaction before the connection was lost. */
+function withUnknownOutcome(cause: unknown): never {
+  if (!(cause instanceof AppError) || cause.code !== "unreachable") throw cause;
+  const message = `${cause.message}. It is unknown whether the change was stored`;
+  throw new AppError(cause.code, message, { fix: cause.fix, cause });
 }
 
 function numbered(sql: string): string {

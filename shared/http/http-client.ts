@@ -60,6 +60,8 @@ export interface HttpRequest {
    * length and its body may be incomplete.
    */
   bodyIsOptional?: true;
+  /** This is called each time that the request gets a connection, and so may reach the server. */
+  onSend?(): void;
 }
 
 export interface HttpResponse {
@@ -161,6 +163,7 @@ export class HttpClient {
     const fail = (message: string) => (response ?? outgoing).destroy(new AppError("unreachable", message));
     let bytesBefore = 0;
     outgoing.once("socket", (socket) => {
+      request.onSend?.();
       bytesBefore = socket.bytesRead;
       // Node probes a reused connection every second, and ends it after ten seconds of silence.
       socket.setKeepAlive(false);

@@ -231,7 +231,7 @@ exitCodes:
   "`skerry rollout status`, `skerry rollout watch`":
     "0": The run is completed.
     "1": The run is paused, aborted or reverted.
-    "3": The run goes on, or has not started.
+    "3": The run goes on, or has not started, or the hub is away when a watch reaches its `--timeout`.
   "`skerry plan`, `skerry apply`":
     "0": There is no error. A step may wait for a person.
     "1": A file has an error, or a step has failed.

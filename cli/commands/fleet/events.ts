@@ -8,6 +8,7 @@ import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import { formatLogTime, formatTime, incompleteText } from "../../../shared/texts/time-text.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
+import { outlastHub } from "../../inspect/outlast-hub.ts";
 import { readEvents } from "../../inspect/read-events.ts";
 import { siteIdToRead } from "../../inspect/site-names.ts";
 import { eventRow } from "../../output/event-row.ts";
@@ -84,7 +85,9 @@ export function fleetEventsCommand(context: CliContext): Command {
     context.printNotes("warning", warnings);
     for (let last = found.at(-1)?.row ?? 0; context.isOutputClosed?.() !== true; ) {
       await pause(POLL_MS);
-      const news = await readEvents(hub, { site, isNew: (event) => (last === 0 ? isNew(event) : event.row > last) });
+      const isUnseen = (event: EventView) => (last === 0 ? isNew(event) : event.row > last);
+      const answer = await outlastHub(context, hub, () => readEvents(hub, { site, isNew: isUnseen }));
+      const news = answer.kind === "answer" ? answer.value : [];
       last = news.at(-1)?.row ?? last;
       printNew(news.filter(isWanted));
     }

@@ -13,23 +13,17 @@ import { verdictOf } from "../../../shared/texts/verdict.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
+import { outlastHub } from "../../inspect/outlast-hub.ts";
 import { withHubOptions } from "../options.ts";
 import { printCommits } from "./commits.ts";
 import { rolloutsNamed } from "./names.ts";
 import { causeLines, runDetails, runLine, STANDING_TITLES, standingCells } from "./output.ts";
-import {
-  findRunOfCommit,
-  findRunOfVersion,
-  isWaiting,
-  noRunStarts,
-  type PushedOptions,
-  withPushedOptions,
-} from "./pushed.ts";
+import { findRunOfCommit, findRunOfVersion, noRunStarts, type PushedOptions, withPushedOptions } from "./pushed.ts";
 
 const POLL_MS = 2_000;
 /** This is more runs than can start between two polls. */
 const RUNS_PER_POLL = 20;
-const IN_PROGRESS = 3;
+export const IN_PROGRESS = 3;
 
 /**
  * 0 means that the run succeeded, 1 that it failed or waits for a person, and 3 that it is in
@@ -155,7 +149,8 @@ export async function watchRollout(
   let reasonsUntil = began;
   let advice: string | undefined;
   for (let printed = ""; ; ) {
-    const run = await readRun();
+    const answer = await outlastHub(context, client, readRun, end);
+    const run = answer.kind === "answer" ? answer.value : "the hub does not answer, so the state of the run is unknown";
     // A watch can last for days, and "tomorrow" must stay true.
     const now = context.now + performance.now() - began;
     const shown = wantsData(options.output) ? JSON.stringify(run) : statusLine(run, now);
@@ -230,8 +225,8 @@ function statusLine(run: RunView | string, now: number): string {
  */
 async function findNextRun(client: HubClient, name: string): Promise<RunView | string> {
   const list = await client.rollouts({ rollout: name, last: 1 });
-  const refused = list.rollouts.find((rollout) => rollout.name === name)?.refused;
-  if (refused != null && isWaiting(refused)) return withCause(refused, list);
+  const { refused, isWaiting } = list.rollouts.find((rollout) => rollout.name === name) ?? {};
+  if (refused != null && isWaiting) return withCause(refused, list);
   const run = runIn(list, name);
   // A person starts a run with only site records by hand, and may do so while the file is stopped.
   if (refused != null && run.phase === "completed" && !run.recordsOnly) throw noRunStarts(refused);

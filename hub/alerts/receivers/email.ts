@@ -1,3 +1,5 @@
+import { hostname as machineName } from "node:os";
+import type { ConnectionOptions } from "node:tls";
 import { createTransport } from "nodemailer";
 import { AppError, messageOf } from "../../../shared/errors.ts";
 import { readCredentials } from "../../../shared/http/credential-files.ts";
@@ -7,6 +9,8 @@ import type { Notification } from "../notification.ts";
 import type { Receiver } from "./receiver.ts";
 
 const TIMEOUT_MS = 30_000;
+/** The public DNS has no names of one word, of a Kubernetes Service, or of a local zone. */
+const INTERNAL_NAME = /^[\w-]+$|\.(?:svc|local|internal|home\.arpa)$/i;
 
 /** Throws `config` if the password file or the CA file cannot be read. */
 export function emailReceiver(config: NonNullable<AlertsConfig["email"]>): Receiver {
@@ -15,14 +19,18 @@ export function emailReceiver(config: NonNullable<AlertsConfig["email"]>): Recei
   const { protocol, hostname, port } = new URL(server);
   const host = hostname.replace(/^\[|\]$/g, "");
   const isSecure = protocol === "smtps:";
+  // Unlike an address, a name can be made to lead elsewhere, so it gets no password without TLS.
+  const isLocalRelay = !isSecure && (isPrivateHost(host) || (auth === undefined && INTERNAL_NAME.test(host)));
   const transport = createTransport({
+    name: greetingName(machineName(), from),
     host,
     port: Number(port) || (isSecure ? 465 : 587),
     secure: isSecure,
     // Without TLS, anyone on the network path could read the password or drop the message.
-    requireTLS: !isSecure && !isPrivateHost(host),
+    requireTLS: !isSecure && !isLocalRelay,
+    opportunisticTLS: isLocalRelay,
     ...(auth !== undefined && "basic" in auth && { auth: { user: auth.basic.user, pass: auth.basic.password } }),
-    tls: { ...(ca !== undefined && { ca }) },
+    tls: tlsOptions(ca, isLocalRelay),
     connectionTimeout: TIMEOUT_MS,
     greetingTimeout: TIMEOUT_MS,
     socketTimeout: TIMEOUT_MS,
@@ -65,6 +73,27 @@ export function emailReceiver(config: NonNullable<AlertsConfig["email"]>): Recei
   };
 }
 
+/**
+ * Relays such as Google's refuse a greeting without a domain (RFC 5321, section 4.1.4), and the
+ * name of a Pod has none.
+ */
+export function greetingName(machine: string, from: string): string {
+  return machine.includes(".") && !INTERNAL_NAME.test(machine) ? machine : domainOf(from);
+}
+
+/**
+ * A local relay may be used without TLS, and usually has a certificate that it has made itself. To
+ * refuse that certificate would lose the alert, and protect nothing (RFC 7435).
+ */
+function tlsOptions(ca: string | undefined, isLocalRelay: boolean): ConnectionOptions {
+  if (ca === undefined) return { rejectUnauthorized: !isLocalRelay };
+  return isLocalRelay ? { ca, checkServerIdentity: () => undefined } : { ca };
+}
+
+function domainOf(address: string): string {
+  return /@([\w.-]+)/.exec(address)?.[1] ?? "skerry";
+}
+
 /** A client tries again after a 4xx reply, but not after a 5xx reply (RFC 5321, section 4.2.1). */
 function isPermanent(error: unknown): boolean {
   return error instanceof Error && "responseCode" in error && Number(error.responseCode) >= 500;
@@ -77,10 +106,9 @@ export function emailOf(
   { id, state, fleet, title, lines, link }: Notification,
   from: string,
 ): { subject: string; text: string; messageId: string } {
-  const domain = /@([\w.-]+)/.exec(from)?.[1] ?? "skerry";
   return {
     subject: `[${fleet}] ${title}`.replaceAll(/\s+/g, " "),
     text: [title, "", ...lines, ...(link === null ? [] : ["", link]), ""].join("\n"),
-    messageId: `<${id}.${state}.${fleet}@${domain}>`,
+    messageId: `<${id}.${state}.${fleet}@${domainOf(from)}>`,
   };
 }

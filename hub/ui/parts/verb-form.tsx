@@ -138,6 +138,16 @@ function askToSignIn(token: string): void {
   me.value = null;
 }
 
+const UNKNOWN_OUTCOME = {
+  detail: "The connection failed. The hub may still have received the request.",
+  fix: "Check the state before you try again.",
+};
+
+/** A load balancer also answers like this if the hub has stopped or frozen with the request. */
+function isOutcomeUnknown({ status, headers }: Response): boolean {
+  return status >= 500 && headers.get("content-type")?.includes("problem+json") !== true;
+}
+
 async function submit(
   event: SubmitEvent,
   { showsResult, close, request, onSent }: Pick<FormProps, "showsResult" | "close" | "request" | "onSent">,
@@ -161,6 +171,7 @@ async function submit(
     if (refusals.length > 0) problem.value = { detail: `${outcome}: ${refusals.join("; ")}` };
     else if (response.status === 401) askToSignIn(token);
     else if (onSent !== undefined && response.status >= 500) onSent(null);
+    else if (isOutcomeUnknown(response)) problem.value = UNKNOWN_OUTCOME;
     else if (!response.ok) problem.value = await refusalOf(response);
     else if (onSent !== undefined) onSent(await response.json());
     else if (showsResult) result.value = ((await response.json()) as SiteVerbAnswer).words;
@@ -168,10 +179,7 @@ async function submit(
     else close();
   } catch {
     if (onSent !== undefined) return onSent(null);
-    problem.value = {
-      detail: "The connection failed. The hub may still have received the request.",
-      fix: "Check the state before you try again.",
-    };
+    problem.value = UNKNOWN_OUTCOME;
   } finally {
     sending.value = false;
   }

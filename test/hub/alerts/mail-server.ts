@@ -1,15 +1,29 @@
 import { type AddressInfo, createServer, type Socket } from "node:net";
+import { TLSSocket } from "node:tls";
+import type { KeyAndCertificate } from "../../../shared/tls/certificate.ts";
 
-/** Speaks as much SMTP (RFC 5321) as a client needs that sends one message after the other. */
-export async function startMailServer() {
-  const state = { messages: [] as string[], recipients: [] as string[], refuses: false, defers: "" };
+/**
+ * Speaks as much SMTP (RFC 5321) as a client needs that sends one message after the other. With
+ * `tls`, it offers STARTTLS.
+ */
+export async function startMailServer(tls?: KeyAndCertificate) {
+  const state = { messages: [] as string[], recipients: [] as string[], refuses: false, defers: "", encrypted: 0 };
   const sockets = new Set<Socket>();
-  const server = createServer((socket) => {
-    sockets.add(socket);
+  const serve = (socket: Socket): void => {
+    sockets.add(socket.on("error", () => {}));
+    const isEncrypted = socket instanceof TLSSocket;
     let text = "";
     let isMessage = false;
     const answer = (line: string) => void socket.write(`${line}\r\n`);
     const next = (command: string) => {
+      // Google's relay ends the connection like this.
+      if (/^(?:EHLO|HELO) (?![\w-]+\.)/i.test(command)) return void socket.end("421 4.7.0 Try again later\r\n");
+      if (/^EHLO/i.test(command) && tls !== undefined && !isEncrypted) return answer("250-relay\r\n250 STARTTLS");
+      if (/^STARTTLS/i.test(command)) {
+        socket.removeAllListeners("data");
+        answer("220 go on");
+        return serve(new TLSSocket(socket, { isServer: true, ...tls }));
+      }
       const recipient = /^RCPT TO:<(.*)>/i.exec(command)?.[1];
       if (recipient === state.defers) return answer("451 greylisted");
       if (recipient !== undefined) state.recipients.push(recipient);
@@ -29,12 +43,14 @@ export async function startMailServer() {
         if (isMessage) {
           isMessage = false;
           state.messages.push(`${part}\r\n`);
+          if (isEncrypted) state.encrypted += 1;
           answer("250 stored");
         } else next(part);
       }
     });
-    answer("220 mail.example.com");
-  });
+    if (!isEncrypted) answer("220 mail.example.com");
+  };
+  const server = createServer(serve);
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return Object.assign(state, {
     url: `smtp://127.0.0.1:${(server.address() as AddressInfo).port}`,

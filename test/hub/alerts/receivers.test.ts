@@ -5,8 +5,10 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import type { AlertsConfig } from "../../../hub/alerts/config.ts";
 import type { Notification } from "../../../hub/alerts/notification.ts";
+import { greetingName } from "../../../hub/alerts/receivers/email.ts";
 import { receiversOf } from "../../../hub/alerts/receivers.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
+import { selfSigned } from "../../../shared/tls/certificate.ts";
 import { startMailServer } from "./mail-server.ts";
 import { type RecordingServer, recordingServer } from "./recording-server.ts";
 
@@ -191,4 +193,33 @@ test("a mail that is deferred for one recipient is sent again, to this one only"
   mail.defers = "";
   await receiver?.send(NOTE);
   expect(mail.recipients).toEqual(email.to);
+});
+
+test.each([
+  ["skerry-hub-0", "example.com"],
+  ["hub-0.skerry.default.svc.cluster.local", "example.com"],
+  ["hub.example.net", "hub.example.net"],
+])("a hub on the machine %s greets the mail server as %s", (machine, name) => {
+  expect(greetingName(machine, "Skerry <skerry@example.com>")).toBe(name);
+});
+
+test("a local relay with a certificate of its own gets the alert with TLS, unless caFile names another", async () => {
+  const own = selfSigned(["relay"], Date.now());
+  const mail = await startMailServer(own);
+  onTestFinished(() => mail.close());
+  const email = { server: mail.url, from: "skerry@example.com", to: ["ops@example.com"] };
+  await send({ email });
+  await send({ email: { ...email, caFile: file("own.pem", own.cert) } });
+  const other = file("other.pem", selfSigned(["other"], Date.now()).cert);
+  await expect(send({ email: { ...email, caFile: other } })).rejects.toThrow(/certificate/);
+  expect([mail.messages.length, mail.encrypted]).toEqual([2, 2]);
+});
+
+test("a server that is not known to be local must prove its name", async () => {
+  const mail = await startMailServer(selfSigned(["relay"], Date.now()));
+  onTestFinished(() => mail.close());
+  // This is a short form of the loopback address, which the hub takes for a public name.
+  const email = { server: mail.url.replace("127.0.0.1", "127.1"), from: "skerry@example.com", to: ["ops@example.com"] };
+  await expect(send({ email })).rejects.toThrow(/certificate/);
+  expect(mail.messages).toEqual([]);
 });

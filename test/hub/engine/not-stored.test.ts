@@ -120,3 +120,37 @@ test("a report that arrives before the hub can answer is stored", async () => {
   await lab.start();
   expect(lab.hub.read().members.find(({ id }) => id === "s-1")?.site.report?.body.number).toBe(site.number);
 });
+
+test("a hub has its runs and the names of its versions when its start has ended", async () => {
+  await lab.kill();
+  let atStart: Promise<unknown> | undefined;
+  lab.beforeStart = async () => {
+    expect(lab.hub.knowsRuns()).toBe(false);
+    atStart = lab.hub.whenStarted().then(() => [shown().runs.map(({ id }) => id), [...lab.hub.read().bundles.keys()]]);
+  };
+  await lab.start();
+  expect(await atStart).toEqual([["pos-1"], ["pos"]]);
+});
+
+test("a silent Git server delays the start by ten seconds at most", async () => {
+  await lab.kill();
+  lab.throughMirror = () => ({ poll: () => new Promise(() => {}) });
+  await lab.start();
+  const started = lab.hub.whenStarted();
+  await lab.settle();
+  lab.clock.advance(10_000);
+  await started;
+  expect(shown().runs).toMatchObject([{ id: "pos-1" }]);
+});
+
+test("a hub that cannot make its first decision is not ready until it can", async () => {
+  await lab.kill();
+  lab.faults.store = true;
+  lab.clock.step(-3_600_000);
+  await lab.start();
+  await lab.hub.whenStarted();
+  expect(lab.hub.knowsRuns()).toBe(false);
+  lab.faults.store = false;
+  await lab.pass(2);
+  expect(lab.hub.knowsRuns()).toBe(true);
+});
