@@ -111,6 +111,7 @@ rollout:
   - status/reason-row.ts
   - status/reasons.ts
   - status/revert-facts.ts
+  - status/run-course.ts
   - status/run-status.ts
   - status/sentences.ts
   - status/site-texts.ts
@@ -240,6 +241,7 @@ views:
   - runs/other-rollouts.ts
   - runs/rollout-details.ts
   - runs/run-changes.ts
+  - runs/promotion-view.ts
   - runs/run-summary.ts
   - runs/standing-view.ts
   - sites/agent-list.ts

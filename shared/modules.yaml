@@ -300,6 +300,7 @@ api:
   - pages.ts
   - people.ts
   - position.ts
+  - promotion.ts
   - releases.ts
   - repair.ts
   - rollout.ts
@@ -373,6 +374,13 @@ findings:
 repository:
   - document-files.ts
   - open-rollout-file.ts
+  - order-of-rollouts.ts
+
+# Decide whether a merged version starts now, or waits until the run of an earlier one has finished.
+promotion:
+  - decide.ts
+  - waiting-file.ts
+  - waiting-text.ts
 
 # Plan which sites each wave of a rollout has.
 waves:

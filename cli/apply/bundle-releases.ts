@@ -51,13 +51,16 @@ import {
 import { describeMove, moveTitle } from "./describe-move.ts";
 import { diffAtSites } from "./describe-sites.ts";
 import { rolloutAtBase } from "./fleet-files.ts";
+import { promoteWaiting } from "./promotion-steps.ts";
+import { listOfRelease, planPromotions, type RolloutPromotion, startsNewVersion } from "./promotions.ts";
 import { collecting, remindersAmong } from "./reminders.ts";
 import { noteBuildSettings } from "./review-notes.ts";
-import { noRollbackText, rollbackRemarks, type TrackedRollout, trackRollouts } from "./rollbacks.ts";
+import { noRollbackText, type PastVersion, rollbackRemarks, type TrackedRollout, trackRollouts } from "./rollbacks.ts";
 import { RunPreview } from "./run-preview.ts";
 import type { SiteMove } from "./site-objects.ts";
 import { noteOwnBranch, noteUnlocked, rangesOf } from "./unlocked-sources.ts";
 import { noteOverridden, otherRollouts } from "./unreached-sites.ts";
+import { readWaitingFile } from "./waiting-files.ts";
 
 export async function compareBundle(fleet: Comparison, folder: SourceFolder, runs: RunPreview): Promise<void> {
   const { path, source, rollouts } = folder;
@@ -99,7 +102,7 @@ export async function compareBundle(fleet: Comparison, folder: SourceFolder, run
     );
     await refuseUndoneRevert(release, tracked);
     const moves = await chooseVersions(comparison, release, tracked, runs);
-    if (moves.length === 0 && touches(changed, [path]))
+    if (moves.length === 0 && touches(changed, [path]) && tracked.every(({ waiting }) => waiting.length === 0))
       notice("warning", own, `the change of ${path} makes no new version`);
     await noteOverridden(comparison, folder, release, runs);
     if (moves.length > 0 && signing.dryRun) await noteUnlocked(comparison, release, digests, own);
@@ -111,11 +114,16 @@ export async function compareBundle(fleet: Comparison, folder: SourceFolder, run
         own,
         `${path} needs the merged values of ${someOf(lacking)}. The first job after their records are published releases it`,
       );
+    const promotions = await planPromotions(comparison, release, tracked, moves, runs);
+    let isReady = lacking.length === 0;
     for (const move of moves.filter(({ isRollback }) => isRollback || lacking.length === 0)) {
-      const { step, plan } = await releaseStep(comparison, release, move, runs);
+      const news = promotions.filter((each) => each.newVersion === move.version);
+      if (news.length === 0) continue;
+      const { step, plan } = await releaseStep(comparison, release, move, news, runs);
       await noteWarnings(plan);
-      await comparison.step(step);
+      if (!(await comparison.step(step))) isReady = false;
     }
+    if (isReady) await promoteWaiting(comparison, release, promotions, runs);
   });
   await noteWarnings();
 }
@@ -128,6 +136,11 @@ async function isReleased(
   versions: readonly PublishedVersion[],
 ): Promise<boolean> {
   const { folder } = signing.checkout.repository;
+  // The revert of a change that waits gives the folder the content of the running version again.
+  for (const { name, spec } of rollouts ?? []) {
+    const newest = (await readWaitingFile(folder, name)).waiting.at(-1);
+    if (newest !== undefined && newest.version !== spec.version) return false;
+  }
   for (const version of new Set(rollouts?.map(({ spec }) => spec.version))) {
     const published = versions.find(({ manifest }) => manifest.version === version);
     if (published === undefined || rangesOf(source).length > 0) return false;
@@ -149,9 +162,10 @@ function earlierDigests(
   rollouts: readonly TrackedRollout[],
   versions: readonly PublishedVersion[],
 ): Map<string, string> {
-  const named = rollouts.flatMap(({ present, earlier, change }) => {
+  const named = rollouts.flatMap(({ present, earlier, waiting, change }): Pick<PastVersion, "published">[] => {
     const wasReverted = isHigherVersion(earlier[0]?.version ?? "", present.version);
-    if (change === "reverted") return [present, ...earlier];
+    if (change === "reverted")
+      return [...waiting.toReversed().map((published) => ({ published })), present, ...earlier];
     const { source, seq = 0 } = present.published?.manifest ?? {};
     const older = versions.filter(({ manifest }) => manifest.seq < seq);
     return wasReverted || isNewHotfix(source?.path, older) ? [present] : [];
@@ -218,7 +232,7 @@ function refuseStaleVersion(
   rollouts: readonly TrackedRollout[],
   atBase: readonly (Rollout | null)[],
 ): void {
-  for (const [index, { file, present, earlier }] of rollouts.entries()) {
+  for (const [index, { file, present, earlier, passed }] of rollouts.entries()) {
     const { version } = present;
     const before = atBase[index]?.version ?? version;
     const manifest = publishedVersion(release, version)?.manifest;
@@ -226,6 +240,7 @@ function refuseStaleVersion(
       isHigherVersion(before, version) ||
       (!isHigherVersion(version, before) && earlier.some((each) => each.version === version));
     if (!changed.has(file) || before === version || isRevert || manifest === undefined) continue;
+    if (passed.includes(version)) continue;
     if (hasContentOf(release, manifest)) continue;
     throw new AppError(
       "digest",
@@ -242,7 +257,7 @@ function refuseStaleVersion(
 async function refuseUndoneRevert(release: BuiltRelease, rollouts: readonly TrackedRollout[]): Promise<void> {
   const { source, built, draft } = release;
   const reverted = rollouts.find(({ change }) => change === "reverted");
-  const running = publishedVersion(release, reverted?.present.version ?? "")?.manifest;
+  const running = (reverted?.waiting.at(-1) ?? reverted?.present.published)?.manifest;
   const ranges = rangesOf(source);
   if (running === undefined || ranges.length === 0 || draft.edits.size === 0) return;
   const written = await readBundle({ ...draft, treeish: "HEAD" }).then(
@@ -267,19 +282,21 @@ async function refuseUndoneRevert(release: BuiltRelease, rollouts: readonly Trac
 async function releaseStep(
   comparison: Comparison,
   release: BuiltRelease,
-  move: VersionMove,
+  { version, isRollback, obstacles }: VersionMove,
+  promotions: readonly RolloutPromotion[],
   runs: RunPreview,
 ): Promise<{ step: Step; plan: ReleasePlan }> {
   const { signing } = comparison;
   const { name, root, draft, built } = release;
-  const { version, rollouts, isRollback } = move;
-  const before = await versionBefore(comparison, release, move);
+  const rollouts = promotions.map(({ rollout }) => rollout);
+  const starting = promotions.filter(startsNewVersion).map(({ rollout }) => rollout);
+  const before = await versionBefore(comparison, release, rollouts);
   const chosen = releaseAs(release, { version, before, outdated: rollouts, reverted: [] });
   // An edit of bundle.yaml would make a revert of its neighbouring lines conflict. But signed
   // delays begin at the version's commit, so that commit must not be an old one.
   const hasDelays = !isRollback && built.manifest.scope.some(({ after }) => after !== undefined);
   const plan = hasDelays ? await withVersionInSource(chosen) : chosen;
-  const review = await reviewRelease(signing, plan, rollouts, {}, differentValueWarnings);
+  const review = await reviewRelease(signing, plan, starting, {}, differentValueWarnings);
   await refuseNewSecrets(draft.folder, [...plan.draft.edits.keys()], plan.draft.edits);
   const next = {
     ...built.manifest,
@@ -300,20 +317,22 @@ async function releaseStep(
     const by = isRollback ? "rollback" : "apply";
     const { schedule, ...moved } = await describeMove(comparison, rollout, { ...shown, by }, runs);
     const remarks = isRollback ? await rollbackRemarks(comparison, rollout, version, runs) : [];
-    for (const line of [schedule, ...remarks]) effects.add(line);
+    const isStarting = starting.includes(rollout);
+    if (!isStarting) runs.starting.delete(rollout.name);
+    for (const line of isStarting ? [schedule, ...remarks] : [`${rollout.name}: not yet`]) effects.add(line);
     preface.push(...moved.preface);
     for (const line of moved.changes) changes.push(line);
     for (const site of moved.sites) sites.set(site.id, site);
     if (rollsBack !== "partly") rollsBack = moved.rollsBack;
-    const obstacle = move.obstacles?.get(rollout);
-    if (obstacle !== undefined)
+    const obstacle = obstacles?.get(rollout);
+    if (obstacle !== undefined && isStarting)
       comparison.notice("no rollback", draft.paths, noRollbackText(rollout, obstacle, schedule));
   }
-  noteReplacedVersions(comparison, release, move);
+  noteReplacedVersions(comparison, release, { version, rollouts });
   const isRevert = rollouts.some(({ change }) => change === "reverted");
   const moved = release.rollouts.map((each) => each.name);
   const others = await otherRollouts(comparison, { ...shown, moved, isRevert, paths: draft.paths }, runs);
-  const ofMoves = rolloutRule(root);
+  const ofMoves = starting.length === 0 ? null : rolloutRule(root);
   const step: Step = {
     title: moveTitle(name, before?.manifest.version, version, rollsBack),
     bundle: name,
@@ -332,11 +351,11 @@ async function releaseStep(
         command: "skerry apply",
         verb,
         mirror: {},
-        laterEdits: await lockAsMerged(signing, release),
+        laterEdits: new Map([...(await lockAsMerged(signing, release)), ...promotions.map(listOfRelease)]),
         trailers: await causesOf(
           signing.checkout.repository,
           draft.paths,
-          rollouts.map((each) => ({ name: each.name, since: each.present.commit })),
+          starting.map((each) => ({ name: each.name, since: each.present.commit })),
         ),
       });
     },
@@ -351,7 +370,7 @@ async function releaseStep(
 async function versionBefore(
   comparison: Comparison,
   release: BuiltRelease,
-  { rollouts }: VersionMove,
+  rollouts: readonly TrackedRollout[],
 ): Promise<VersionContent | null> {
   const named: { version: string }[] = [];
   for (const { file, earlier } of rollouts.toReversed()) {
@@ -369,7 +388,7 @@ async function versionBefore(
 function noteReplacedVersions(
   { changed, notice }: Comparison,
   release: BuiltRelease,
-  { version, rollouts }: VersionMove,
+  { version, rollouts }: Pick<VersionMove, "version" | "rollouts">,
 ): void {
   for (const { file, present } of rollouts) {
     if (present.version === version || release.taken.includes(present.version)) continue;

@@ -49,16 +49,20 @@ export async function chooseVersions(
       obstacles.set(rollout, { why: "it has had no lower version with this content", rollback });
     }
   }
-  const forward = withAwaited(
-    behind.filter((rollout) => !back.has(rollout)),
-    rollouts,
-  );
+  const ahead = behind.filter((rollout) => !back.has(rollout));
+  const waitingWith = ({ waiting }: TrackedRollout): string | undefined =>
+    waiting.findLast(({ manifest }) => equal.has(manifest.version))?.manifest.version;
+  // If one file needs a new version, all get it, because `after` compares versions.
+  const forward = ahead.every(waitingWith) ? [] : withAwaited(ahead, rollouts);
   const groups = Map.groupBy(
     [...back.keys()].filter((each) => !forward.includes(each)),
     (each) => back.get(each) ?? "",
   );
   const moves = [...groups].map(([version, same]) => ({ version, rollouts: same, isRollback: true }));
-  if (forward.length === 0) return moves;
+  if (forward.length === 0) {
+    const waiting = Map.groupBy(ahead, (each) => waitingWith(each) ?? "");
+    return [...moves, ...[...waiting].map(([version, same]) => ({ version, rollouts: same, isRollback: false }))];
+  }
   const version = await forwardVersion(release, forward, equal, runs);
   return [
     ...moves,

@@ -14,6 +14,7 @@ import { compareRollouts, noteDeletions } from "./rollout-edits.ts";
 import { RunPreview } from "./run-preview.ts";
 import { compareRecords, compareRoots } from "./signed-documents.ts";
 import { compareDrafts } from "./site-drafts.ts";
+import { dropUnusedLists } from "./waiting-files.ts";
 
 /**
  * Compares the files that people edit with what is published. Documents come before versions, so
@@ -43,6 +44,7 @@ export async function compareFleet(
     await noteDroppedBundles(comparison, runs);
     for (const each of folders) await compareBundle(comparison, each, runs);
     await compareRollouts(comparison, runs);
+    await attempt(receiver, ["rollouts"], () => dropUnusedLists(comparison));
     await attempt(receiver, ["rollouts"], () => noteUnselectedSites(comparison, runs));
     await noteDeletions(comparison, runs);
     await attempt(receiver, [], () => deliverRecords(comparison, records, runs));

@@ -29,6 +29,8 @@ export interface Step {
   /** This sentence is set if the step leaves a bundle without any Pod. */
   stops?: string | undefined;
   keys?: readonly NeededKey[];
+  /** Is set if the step starts a version that has waited, which the scheduled job does unasked. */
+  isScheduled?: true;
   /** This is left out if the merge alone is enough, because the hub reads the file. */
   take?: () => Promise<void>;
 }
@@ -44,12 +46,22 @@ export interface NeededKey {
 }
 
 /**
- * `waiting` means that `main` differs from what runs until a person acts. `no rollback` means that
- * a revert goes forward as a new version. A `reminder` is a warning that applied before the change
- * too. `paths` are the files and folders whose change can cause the notice.
+ * `waiting` means that `main` differs from what runs until a person acts, and `later` that a version
+ * will start by itself. `no rollback` means that a revert goes forward as a new version. A
+ * `reminder` is a warning that applied before the change too. `paths` are the files and folders
+ * whose change can cause the notice.
  */
 export interface Notice {
-  kind: "error" | "review" | "no rollback" | "waiting" | "warning" | "reminder" | "not locked" | "not checked";
+  kind:
+    | "error"
+    | "review"
+    | "no rollback"
+    | "waiting"
+    | "later"
+    | "warning"
+    | "reminder"
+    | "not locked"
+    | "not checked";
   paths: readonly string[];
   text: string;
 }

@@ -7,6 +7,7 @@ import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
+import { inOrderOfAfter } from "../../shared/repository/order-of-rollouts.ts";
 import { type BundleSource, readBundleSource } from "../build/bundle-source.ts";
 import { ErrorList } from "../build/error-list.ts";
 import { rolloutsToRelease } from "../checkout/rollout-files.ts";
@@ -19,22 +20,17 @@ type Reader = Pick<Comparison, "signing" | "notice">;
 /** A rollout comes after those that it waits for. `deployed` is the version in the work tree. */
 export async function readRolloutFiles(comparison: Reader): Promise<OpenRollout[]> {
   const { folder } = comparison.signing.checkout.repository;
-  const unsorted = new Map<string, OpenRollout>();
+  const unsorted: OpenRollout[] = [];
   for (const entry of (await listFolder(join(folder, "rollouts"))).filter((each) => /\.ya?ml$/.test(each))) {
     const [file, name] = [`rollouts/${entry}`, entry.replace(/\.yaml$/, "")];
     await attempt(comparison, [file], async () => {
       requireName(name, file, "rollouts/NAME.yaml");
       const text = await readText(join(folder, file));
       const { spec, where } = openRolloutFile(Buffer.from(text), file);
-      unsorted.set(name, { name, file, text, spec, where, deployed: spec.version, sites: spec.sites });
+      unsorted.push({ name, file, text, spec, where, deployed: spec.version, sites: spec.sites });
     });
   }
-  const withEarlier = (name: string): OpenRollout[] => {
-    const found = unsorted.get(name);
-    unsorted.delete(name);
-    return found ? [...(found.spec.after ?? []).flatMap(({ rollout }) => withEarlier(rollout)), found] : [];
-  };
-  return [...unsorted.keys()].flatMap(withEarlier);
+  return inOrderOfAfter(unsorted, ({ spec }) => (spec.after ?? []).map(({ rollout }) => rollout));
 }
 
 function requireName(name: string, where: string, pattern: string): void {

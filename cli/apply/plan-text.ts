@@ -15,7 +15,7 @@ export interface FleetPlan {
 /** GitHub refuses a comment of more than 65,536 characters. */
 const MARKDOWN_MAX = 59_000;
 const LINE_MAX = 1_000;
-const AT_TOP: readonly Notice["kind"][] = ["error", "review", "no rollback", "waiting", "warning"];
+const AT_TOP: readonly Notice["kind"][] = ["error", "review", "no rollback", "waiting", "later", "warning"];
 /** Nearly every plan has these, so they must not draw the eye from the others. */
 const AT_END: readonly Notice["kind"][] = ["reminder", "not locked", "not checked"];
 
@@ -115,6 +115,7 @@ function headline({ steps, notices }: FleetPlan): string {
     steps.length === 0 ? "nothing to apply" : formatCount(steps.length, "change"),
     ...(count("error") > 0 ? [formatCount(count("error"), "error")] : []),
     ...(count("waiting") > 0 ? [`${count("waiting")} waiting for a person`] : []),
+    ...(count("later") > 0 ? [`${count("later")} starting later`] : []),
   ];
   return [
     `Plan: ${counts.join(", ")}.`,

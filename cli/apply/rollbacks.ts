@@ -4,10 +4,13 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { type WaitingFile, waitingPath } from "../../shared/promotion/waiting-file.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
+import { compareVersions } from "../../shared/version-order.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
 import { type NamedVersion, namedVersions } from "../checkout/rollout-files.ts";
 import { type PublishedVersion, readSignedManifest, versionOrder } from "../git/bundle-history.ts";
+import { gitText } from "../git/run-git.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import { findVersion } from "../inspect/versions.ts";
 import { isStillSigned } from "../release/plan-release.ts";
@@ -15,10 +18,13 @@ import { changedFields } from "../release/versions/reverted-content.ts";
 import { type Comparison, type OpenRollout, someOf } from "./comparison.ts";
 import { revertSince, sitesWithOtherValues } from "./folder-history.ts";
 import type { RunPreview } from "./run-preview.ts";
+import { readWaitingFile } from "./waiting-files.ts";
 
 /** Describes a time during which a rollout file named a version that may still be published. */
 export interface PastVersion extends NamedVersion {
   published: PublishedVersion | undefined;
+  /** Is set if the version has only waited, and the file has gone on to a later one. */
+  hasOnlyWaited?: true;
 }
 
 /** Describes a rollout file with its past. */
@@ -26,7 +32,15 @@ export interface TrackedRollout extends OpenRollout {
   present: PastVersion;
   /** Lists the versions that the file has named before, newest first. */
   earlier: PastVersion[];
-  /** Says whether the folder has had a revert since the file got its present version. */
+  /** Holds the rollout's list of waiting versions as it is in the work tree. */
+  list: WaitingFile;
+  /** These versions of the list still wait, oldest first. */
+  waiting: PublishedVersion[];
+  /** A person has written these versions of the list, or a later one, into the file. */
+  passed: string[];
+  /** This commit gave the file its present version, or has changed the list since. */
+  since: string;
+  /** Says whether the folder has had a revert after that commit. */
   change: "reverted" | "mixed" | null;
 }
 
@@ -53,14 +67,53 @@ export async function trackRollouts(
     const { version } = rollout.spec;
     const earlier = (await namedVersions(folder, rollout.file)).map(withContent);
     const present = (earlier[0]?.version === version && earlier.shift()) || withContent({ version, commit: "HEAD" });
-    const own =
-      changes.get(present.commit) ??
-      (path === null ? null : await revertSince({ folder, path, treeish: present.commit }));
-    changes.set(present.commit, own);
+    const list = await readWaitingFile(folder, rollout.name);
+    const listed = list.waiting.flatMap((each) => withContent({ ...each, commit: "HEAD" }).published ?? []);
+    const passed = listed.filter((each) => !isBelow(present.published, each)).map(({ manifest }) => manifest.version);
+    const waiting = listed.filter(
+      ({ manifest }) => manifest.source.path === path && !passed.includes(manifest.version),
+    );
+    const since = await lastChangeOfList(folder, rollout.name, present.commit);
+    const own = changes.get(since) ?? (path === null ? null : await revertSince({ folder, path, treeish: since }));
+    changes.set(since, own);
     const change = (await isRevertedHotfix(folder, rollout.name, present)) ? "reverted" : own;
-    tracked.push({ ...rollout, present, earlier, change });
+    const waited = versions.filter(({ manifest }) => [...list.waited, ...passed].includes(manifest.version));
+    const past = withWaited(present, earlier, waited);
+    tracked.push({ ...rollout, present, earlier: past, list, waiting, passed, since, change });
   }
   return tracked;
+}
+
+/** A merge that `apply` has put on the list is dealt with, like one that has changed the file. */
+async function lastChangeOfList(folder: string, rollout: string, since: string): Promise<string> {
+  const file = waitingPath(rollout);
+  return (await gitText(folder, ["rev-list", "-1", "--first-parent", `${since}..HEAD`, "--", file])) || since;
+}
+
+/**
+ * A version that has only waited counts as named by the file, so that the revert of a later change
+ * is a rollback. `waited` is sorted newest first.
+ */
+function withWaited(
+  present: PastVersion,
+  earlier: readonly PastVersion[],
+  waited: readonly PublishedVersion[],
+): PastVersion[] {
+  return earlier.flatMap((named, index) => {
+    const later = earlier[index - 1] ?? present;
+    const between = waited.filter((each) => isBelow(named.published, each) && isBelow(each, later.published));
+    const skipped = between.map((published): PastVersion => {
+      const { version, source } = published.manifest;
+      return { version, commit: source.commit, published, hasOnlyWaited: true };
+    });
+    return [...skipped, named];
+  });
+}
+
+function isBelow(a: PublishedVersion | undefined, b: PublishedVersion | undefined): boolean {
+  if (a === undefined || b === undefined) return false;
+  const numbered = ({ manifest }: PublishedVersion) => ({ version: manifest.version, pair: versionOrder(manifest) });
+  return compareVersions(numbered(a), numbered(b)) < 0;
 }
 
 /** Returns true if a revert has deleted the folder that gave the rollout its version. */
@@ -124,14 +177,13 @@ function isBelowOwnFloor(
   target: PastVersion,
   { manifest }: PublishedVersion,
 ): boolean {
-  const later = [present, ...earlier.slice(0, earlier.indexOf(target))].flatMap(
-    ({ published }) => published?.manifest ?? [],
-  );
+  const between = earlier.slice(0, earlier.indexOf(target)).filter(({ hasOnlyWaited }) => !hasOnlyWaited);
+  const later = [present, ...between].flatMap(({ published }) => published?.manifest ?? []);
   return later.some(
     (each) =>
       compareVersionOrder(versionOrder(manifest), each.floor) < 0 &&
       // A site may return to its previous version, unless the running version is its own floor.
-      (earlier[0] !== target || equalJson(each.floor, versionOrder(each))),
+      (between.length > 0 || equalJson(each.floor, versionOrder(each))),
   );
 }
 

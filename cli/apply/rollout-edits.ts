@@ -28,6 +28,7 @@ import {
   attempt,
   type Comparison,
   keysOfRule,
+  type NeededKey,
   type OpenRollout,
   type Step,
   someOf,
@@ -83,9 +84,8 @@ async function revertHotfix(
   history: BundleHistory,
   runs: RunPreview,
 ): Promise<boolean> {
-  const { signing, roots, notice } = comparison;
-  const { context, checkout } = signing;
-  const { folder } = checkout.repository;
+  const { signing, notice } = comparison;
+  const { folder } = signing.checkout.repository;
   const { name, file, spec } = rollout;
   const path = history.versions.find(({ manifest }) => manifest.version === spec.version)?.manifest.source.path;
   if (path === undefined || existsSync(join(folder, path, "bundle.yaml"))) return false;
@@ -112,24 +112,42 @@ async function revertHotfix(
   }
   const { version } = target;
   const step = await versionStep(comparison, { ...rollout, spec: { ...spec, version } }, history, runs);
-  const [rule, ofBundle] = [rolloutRule(roots.newest.document), bundleRule(roots.newest.document, spec.bundle)];
   await comparison.step({
     ...step,
     effects: [...step.effects, ...(await rollbackRemarks(comparison, tracked, version, runs))],
     paths: [file, path],
-    keys: [
-      keysOfRule(signing, spec.bundle, withOneSigner(ofBundle)),
-      ...(rule === null ? [] : [keysOfRule(signing, "rollout files", rule)]),
-    ],
-    take: async () => {
-      await writeJournaled(join(folder, file), withVersion(rollout.text, version), context.journal);
-      if (rule !== null)
-        await signing.keys.sign(await writeRolloutAuthorization(folder, name, roots.newest, context.journal), rule);
-      await checkout.commit(["rollouts"], `Revert to ${spec.bundle} ${version}`);
-      await checkout.push();
-    },
+    keys: keysToMove(comparison, spec.bundle),
+    take: () => writeVersion(comparison, rollout, version, `Revert to ${spec.bundle} ${version}`),
   });
   return true;
+}
+
+/** Lists the keys that a job needs to write a published version of the bundle into a rollout file. */
+export function keysToMove({ signing, roots }: Comparison, bundle: string): NeededKey[] {
+  const root = roots.newest.document;
+  const rule = rolloutRule(root);
+  return [
+    keysOfRule(signing, bundle, withOneSigner(bundleRule(root, bundle))),
+    ...(rule === null ? [] : [keysOfRule(signing, "rollout files", rule)]),
+  ];
+}
+
+/** Writes the version into the rollout file, and pushes that with all other changes in its folder. */
+export async function writeVersion(
+  { signing, roots }: Comparison,
+  { name, file, text }: OpenRollout,
+  version: string,
+  subject: string,
+  trailers: readonly string[] = [],
+): Promise<void> {
+  const { context, checkout, keys } = signing;
+  const { folder } = checkout.repository;
+  const rule = rolloutRule(roots.newest.document);
+  await writeJournaled(join(folder, file), withVersion(text, version), context.journal);
+  if (rule !== null)
+    await keys.sign(await writeRolloutAuthorization(folder, name, roots.newest, context.journal), rule);
+  await checkout.commit(["rollouts"], subject, undefined, trailers);
+  await checkout.push();
 }
 
 /**
@@ -164,7 +182,7 @@ async function compareRollout(
 }
 
 /** A new file is compared with the bundle's newest version. */
-async function versionStep(
+export async function versionStep(
   comparison: Comparison,
   rollout: OpenRollout,
   history: BundleHistory,

@@ -78,7 +78,7 @@ function isSame(before: Buffer | null, content: string | Uint8Array | null, file
   return typeof content === "string" ? decodeText(before, file) === content : before.equals(content);
 }
 
-export async function saveDraft({ folder, edits }: Draft, journal: Journal): Promise<void> {
+export async function saveDraft({ folder, edits }: Pick<Draft, "folder" | "edits">, journal: Journal): Promise<void> {
   for (const [file, content] of edits) {
     if (content === null) await deleteFile(folder, file, journal);
     else await writeJournaled(join(folder, file), content, journal);

@@ -73,9 +73,10 @@ export function applyCommand(context: CliContext): Command {
       return context.setExitCode(NOT_YET);
     }
     if (!options.watch) return;
-    if (!(await watchRollouts(signing, await publishedRollouts(signing, notice), options)) || !seen.has("waiting"))
-      return;
-    context.print("the runs have completed, but a part of main waits for a person");
+    if (!(await watchRollouts(signing, await publishedRollouts(signing, notice), options))) return;
+    if (!seen.has("waiting") && !seen.has("later")) return;
+    const cause = seen.has("waiting") ? "a person" : "the next `skerry apply`";
+    context.print(`the runs have completed, but a part of main waits for ${cause}`);
     context.setExitCode(NOT_YET);
   });
 }

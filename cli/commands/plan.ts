@@ -43,8 +43,13 @@ export function planCommand(context: CliContext): Command {
     if (options.markdown !== undefined) await writeFile(context.path(options.markdown), planMarkdown(own, elsewhere));
     const has = (kind: Notice["kind"]): boolean => own.notices.some((each) => each.kind === kind);
     if (has("error")) context.setExitCode(1);
-    else if (options.exitCode && (own.steps.length > 0 || has("waiting"))) context.setExitCode(DIFFERS);
+    else if (options.exitCode && (own.steps.some(isDifference) || has("waiting"))) context.setExitCode(DIFFERS);
   });
+}
+
+/** The scheduled job starts a version that has waited, if it has the keys. */
+function isDifference({ isScheduled, keys = [] }: Step): boolean {
+  return !isScheduled || keys.some(({ isUsual }) => !isUsual);
 }
 
 function emptyPlan(): { steps: Step[]; notices: Notice[] } {

@@ -7,15 +7,25 @@ import { gitTextOrNull } from "../git/run-git.ts";
  * the commit `since`. A shallow clone may lack that commit, and the rollout then gets no trailer.
  */
 export async function causesOf(
-  { folder, commit }: Repository,
+  repository: Repository,
   paths: readonly string[],
   rollouts: readonly { name: string; since: string | undefined }[],
 ): Promise<string[]> {
   const trailers: string[] = [];
   for (const [since, same] of Map.groupBy(rollouts, (rollout) => rollout.since)) {
-    const range = since === undefined ? commit : `${since}..${commit}`;
-    const merges = await gitTextOrNull(folder, ["rev-list", "--first-parent", range, "--", ...paths]);
-    trailers.push(...same.flatMap(({ name }) => causeTrailers(name, merges?.match(/\w+/g) ?? [])));
+    const merges = await mergesSince(repository, paths, since);
+    trailers.push(...same.flatMap(({ name }) => causeTrailers(name, merges)));
   }
   return trailers;
+}
+
+/** Lists the commits of `main` that have changed these paths after `since`, newest first. */
+export async function mergesSince(
+  { folder, commit }: Repository,
+  paths: readonly string[],
+  since: string | undefined,
+): Promise<string[]> {
+  const range = since === undefined ? commit : `${since}..${commit}`;
+  const merges = await gitTextOrNull(folder, ["rev-list", "--first-parent", range, "--", ...paths]);
+  return merges?.match(/\w+/g) ?? [];
 }

@@ -115,7 +115,8 @@ export async function signRelease(
   if (!plan.isPublished) await publishVersion(signing, plan, command, mirror);
   const unsigned = await writeRollouts(signing, plan, toSign);
   await saveDraft({ ...plan.draft, edits: laterEdits }, signing.context.journal);
-  const subject = `${verb === "Restore" ? "Revert to" : "Roll out"} ${name} ${version}`;
+  const action = verb === "Restore" ? "Revert to" : "Roll out";
+  const subject = `${toSign.length === 0 ? "Publish" : action} ${name} ${version}`;
   await checkout.commit(
     [...(await filesOfRollouts(checkout, toSign)), signaturesPath(name), ...laterEdits.keys()],
     subject,

@@ -9,6 +9,7 @@ import type { CommitStatus } from "../store/store.ts";
 import { type FleetFacts, fleetFacts, nextStep, runHealth, unhealthyByBundle } from "../views/runs/run-summary.ts";
 import { whyNoRunOfFile } from "../views/runs/standing-view.ts";
 import type { RunSnapshot, Snapshot } from "../views/snapshot.ts";
+import { unsentWaitingStatuses } from "./waiting-status.ts";
 
 const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
 
@@ -17,11 +18,12 @@ const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
  * caused that commit. Returns what has not been sent yet, in the order in which it must be sent.
  */
 export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, CommitStatus>): CommitStatus[] {
-  return changedStatuses(snapshot, sent).flatMap((status) => {
+  const ofRuns = changedStatuses(snapshot, sent).flatMap((status) => {
     const before = sent.get(status.rollout);
     const isLeftPending = before?.state === "pending" && before.commit !== status.commit;
     return [...(isLeftPending ? finalStatus(before, snapshot) : []), withMerges(status, snapshot)];
   });
+  return [...ofRuns, ...unsentWaitingStatuses(snapshot, sent)];
 }
 
 /** A Git host would refuse a commit that it does not have, so only those of `main` count. */

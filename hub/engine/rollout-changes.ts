@@ -137,21 +137,32 @@ export function changeOf(name: string, file: RolloutFile, context: FileContext):
     const isNew = last?.target.bundle !== target.bundle || compareVersions(target, last.target) > 0;
     // An author without a token may be a pipeline, so the author of the version is recorded too.
     const author = isNew && !people.some((person) => person.name === startedBy) ? sourceAuthor(target, context) : null;
+    const hasWaited = file.author?.isOfApply && file.waiting?.waited.includes(spec.version);
     const order = {
       spec,
       ...(startedBy !== null && { startedBy }),
       ...(author !== null && { author }),
       ...(committedAt !== undefined && { committedAt }),
       ...(file.author?.isOfApply && { isOfApply: true as const }),
+      ...(hasWaited && { hasWaited }),
     };
     const version = seen?.version ?? "";
     const before = bundles.get(target.bundle)?.get(version);
     const wentUp = before?.kind === "accepted" && compareVersions(target, { version, pair: before.pair }) > 0;
     return { kind: "start", seen: next, target, order, wentUp, where };
   } catch (error) {
-    if (error instanceof AppError) return refusedChange(next, error);
-    throw error;
+    if (!(error instanceof AppError)) throw error;
+    const waitsFor = awaitedPart(spec, bundles);
+    return refusedChange(waitsFor === null ? next : { ...next, waitsFor }, error);
   }
+}
+
+/** Returns null if the hub has read all of the file's version, so that waiting would not help. */
+function awaitedPart({ bundle, version }: Rollout, bundles: RepositoryState["bundles"]): "version" | "files" | null {
+  const published = bundles.get(bundle)?.get(version);
+  if (published === undefined) return "version";
+  const isRead = published.kind === "refused" ? published.error.code !== "unreachable" : published.filesChecked;
+  return isRead ? null : "files";
 }
 
 /** Returns null if the commit that the version was built from is not a known commit of `main`. */

@@ -5,6 +5,7 @@ import type { VariableDeclaration } from "../../shared/documents/variable.ts";
 import type { AppError } from "../../shared/errors.ts";
 import type { Json } from "../../shared/kubernetes/kube-object.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import type { WaitingFile } from "../../shared/promotion/waiting-file.ts";
 import type { Source, VersionRef } from "../../shared/source/source.ts";
 import type { VerifiedFleetHead } from "../../shared/verify/fleet-head.ts";
 import type { AuthorizedContent } from "../../shared/verify/rollout-authorization.ts";
@@ -168,4 +169,6 @@ export type RolloutFile = {
   sha256: string;
   /** The signed authorization, or null if the root requires none. */
   move: AuthorizedContent | null;
+  /** This is left out unless `skerry apply` has let versions wait for the rollout. */
+  waiting?: WaitingFile;
 } & ({ kind: "read"; spec: Rollout; where(pointer: string): string } | { kind: "refused"; error: AppError });

@@ -1,6 +1,7 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { parseWaitingFile, waitingPath } from "../../shared/promotion/waiting-file.ts";
 import { signedDocuments } from "../../shared/repository/document-files.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { type AuthorizedContent, verifyRolloutAuthorization } from "../../shared/verify/rollout-authorization.ts";
@@ -26,8 +27,12 @@ export function readRolloutFiles(
     const name = /^rollouts\/([^/]+)\.ya?ml$/.exec(path)?.[1];
     if (name === undefined) continue;
     const context = { commit, author: lastCommits.get(path) ?? null, root, authorizations };
+    const file = readRolloutFile(name, path, bytes, context);
+    const list = files.find((each) => each.path === waitingPath(name));
+    const waiting = list && parseWaitingFile(Buffer.from(list.bytes).toString());
+    if (waiting) file.waiting = waiting;
     // A refused `pos.yml` must not hide `pos.yaml`.
-    rollouts.set(path.endsWith(".yml") ? `${name}.yml` : name, readRolloutFile(name, path, bytes, context));
+    rollouts.set(path.endsWith(".yml") ? `${name}.yml` : name, file);
   }
   return rollouts;
 }

@@ -30,6 +30,7 @@ export const ROLLOUT_WARNINGS = [
   "after-stopped", // the candidate waits for a rollout in `after` that has stopped the version
   "stopped-elsewhere", // a person with a limited role has stopped the version in another rollout
   "outrun", // several runs in a row were superseded before their last wave
+  "not-promoted", // a version that has waited could start, but no job has started it
   "file-deleted", // the rollout has no file any more, but still serves sites
 ] as const;
 

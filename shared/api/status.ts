@@ -2,10 +2,13 @@
  * These schemas describe the status of the fleet. It has counts, groups and a few names, so its
  * size does not depend on the number of sites. Times in its texts are in UTC.
  */
+
 import * as z from "zod/mini";
 import { count, dnsLabel, siteId, timestamp } from "../documents/schema-types.ts";
+import { openEnum } from "../open-enum.ts";
 import { knownView } from "./finding.ts";
 import { fleetView, type SiteView } from "./fleet.ts";
+import { waitingView } from "./promotion.ts";
 
 /** Says when the trouble began at the first and at the last of some sites. */
 const period = z.object({ first: timestamp, last: timestamp });
@@ -13,7 +16,7 @@ const period = z.object({ first: timestamp, last: timestamp });
 const statement = z.object({
   key: z.string(),
   cause: z.string(),
-  severity: z.enum(["critical", "error", "warning", "notice", "normal"]),
+  severity: openEnum(["critical", "error", "warning", "notice", "normal"]),
   bundle: z.optional(dnsLabel),
   rollout: z.optional(dnsLabel),
   run: z.optional(dnsLabel),
@@ -76,6 +79,8 @@ const stage = z.object({
   nextAt: z.optional(timestamp),
   /** Counts the sites that run neither the stable version nor the candidate. */
   behind: count,
+  /** Is set if a newer version is published for the rollout, and waits for its turn. */
+  waiting: z.optional(waitingView),
   /** This list is empty once the run has completed. */
   waves: z.array(z.object({ name: dnsLabel, isOpen: z.boolean(), all: count, done: count, failed: count })),
 });

@@ -8,7 +8,7 @@ import { crashDetails } from "../texts/crash-text.ts";
 import { FAILED_OUTCOMES } from "../texts/labels.ts";
 import { revertCommand } from "../texts/revert-advice.ts";
 import { sitesOf } from "../texts/site-health.ts";
-import { blockersOf } from "../texts/verdict.ts";
+import { blockersOf, decisiveReason } from "../texts/verdict.ts";
 import { type FleetRow, type FleetText, fleetRow, type Overview, type Step } from "./cause.ts";
 
 const MAX_NAMES = 3;
@@ -52,17 +52,16 @@ function failureText(run: RunView): Partial<FleetText> {
   const steps = stepsOf(run, "revert", "retry", "resume");
   // The brief text has only the failure, and a pause of the fleet has a card of its own.
   const isOnlyCause = blockersOf(run).every(({ kind }) => ["gate", "fleet", "freeze"].includes(kind));
-  const why = run.because.kind === "paused" && isOnlyCause ? run.because.why : null;
-  if ((why?.kind !== "failures" && why?.kind !== "cannotPass") || "harm" in why) return { lines, steps };
+  const why = decisiveReason(run, "failures", "cannot-pass", "stayed-broken");
+  if (why === undefined || !isOnlyCause) return { lines, steps };
   // The reason has the counts from the moment of the pause, and more sites may have failed since.
   const results = run.waves.find(({ name }) => name === why.wave)?.sites ?? [];
   const failed = results.filter(({ outcome }) => FAILED_OUTCOMES.includes(outcome));
   if (failed.length === 0) return { lines, steps };
   const ended = failed.length + results.filter(({ outcome }) => outcome === "succeeded").length;
   // A wave that cannot pass counts all its sites. A limited role may not see that number.
-  const of = why.kind === "cannotPass" && !("partial" in run.because) ? Math.max(why.counted, ended) : ended;
-  // The hub advises no revert if the version forbids it.
-  const mayRevert = run.verbs.includes("revert") && run.next?.includes("allows no rollback") !== true;
+  const of = why.partial ? ended : Math.max(Number(why.figures["counted"] ?? 0), ended);
+  const mayRevert = run.verbs.includes("revert") && run.allowsNoRollback !== true;
   const isVersionBad = mayRevert && failed.every(({ code }) => code === "unhealthy");
   const next = isVersionBad ? `Release a fix, or run ${revertCommand(run)}.` : run.next;
   return {
@@ -74,7 +73,7 @@ function failureText(run: RunView): Partial<FleetText> {
 }
 
 function keepingText(run: RunView): Partial<FleetText> {
-  const { count = 0, first = [] } = ("keeping" in run.because && run.because.keeping) || {};
+  const { count = 0, first = [] } = run.keeping ?? {};
   const names = listFirst(
     first.map(({ site }) => site),
     MAX_NAMES,
@@ -194,5 +193,6 @@ export const ROLLOUT_CAUSES = {
     "revert",
   ),
   outrun: warningRow("outrun", { severity: "warning", label: "releases outrun the soak" }),
+  "not-promoted": warningRow("not-promoted", { severity: "warning", label: "no job starts the next version" }),
   "file-deleted": warningRow("file-deleted", { severity: "warning", label: "rollout file was deleted" }, "abort"),
 };

@@ -19,8 +19,13 @@ async function succeed(clone: Clone, ...args: string[]): Promise<void> {
 }
 
 /** Starts a real hub behind a protected `main`, and the shops s-1, s-2 and so on with their `env`. */
-export async function shopsByPullRequests(undo: Undo, environments: readonly string[]) {
+export async function shopsByPullRequests(
+  undo: Undo,
+  environments: readonly string[],
+  hubEnv: Record<string, string> = {},
+) {
   const stage = await joinStage(undo, {
+    hubEnv,
     delegations: ["pos", "team-*"].map((pattern) => ({ ...DELEGATION, pattern, podSecurity: "baseline" })),
   });
   const clusters = await labClusters(environments.length, undo, { hasWatchList: true });

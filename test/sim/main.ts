@@ -24,12 +24,20 @@ export async function main(args: string[]): Promise<void> {
       file: { type: "string" },
       situation: { type: "string" },
       worlds: { type: "string" },
+      months: { type: "string" },
+      "merge-days": { type: "string", default: "5" },
+      "bad-merges": { type: "string", default: "0" },
       twice: { type: "boolean", default: false },
     },
   });
   if ((values.releases ?? values["bad-releases"]) !== undefined) {
     const { measure } = await import("./releases/measure.ts");
     const isMet = await measure(values, (line) => process.stdout.write(`${line}\n`));
+    return closeWith({ passed: isMet ? 1 : 0, failed: isMet ? 0 : 1, skipped: 0 });
+  }
+  if (values.months !== undefined) {
+    const { measureMonths } = await import("./merges/month.ts");
+    const isMet = measureMonths(values, (line) => process.stdout.write(`${line}\n`));
     return closeWith({ passed: isMet ? 1 : 0, failed: isMet ? 0 : 1, skipped: 0 });
   }
   leaveOutSignatures();

@@ -75,7 +75,7 @@ export interface FleetStatus {
   behind: BehindGroup[];
   /** Lists the objects that sites keep after a removal. It is left out if there are none. */
   kept?: KeptGroup[];
-  rollouts: (Pick<RolloutView, "stable" | "candidate" | "behind"> & {
+  rollouts: (Pick<RolloutView, "stable" | "candidate" | "behind" | "waiting"> & {
     name: string;
     run: string | null;
     version: string | null;
@@ -104,7 +104,7 @@ export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, f
     versions: versionCounts(running),
     behind: behindGroups(sites),
     ...(kept.length > 0 && { kept }),
-    rollouts: rollouts.map(({ name, version, refused, deleted, stable, candidate, behind }) => {
+    rollouts: rollouts.map(({ name, version, refused, deleted, stable, candidate, behind, waiting }) => {
       const run = runs.findLast((each) => each.rollout === name);
       const ofRun = run?.waves.flatMap((wave) => wave.sites).filter(({ site }) => !retired.has(site)) ?? [];
       return {
@@ -116,6 +116,7 @@ export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, f
         of: ofRun.length,
         status: refused ?? (deleted ? "its file was deleted" : (run?.words ?? "no run yet")),
         ...(stable !== undefined && { stable, candidate, behind }),
+        waiting,
       };
     }),
   };

@@ -15,6 +15,7 @@ import {
   splitUpToDate,
   stageLabel,
   stageName,
+  waitingTexts,
 } from "../../../shared/findings/status/stage-text.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { needsPerson, usedDependencies } from "../../../shared/texts/dependency-text.ts";
@@ -75,6 +76,7 @@ export function statusLines(
     lines(olderParagraphs(older, now)),
     briefTimeline(incidents, now, terminal),
     [...formatDetails(bundleRows(rows, now), terminal), ...(upToDate.length === 0 ? [] : [`${summary}.`])],
+    lines(rows.flatMap(waitingTexts).map((text) => ["", text])),
     lines([hubText(status), listAdvice(cards, older)].flatMap((text) => (text === null ? [] : [["", text] as const]))),
   ];
   return blocks.filter((block) => block.length > 0).flatMap((block, index) => (index === 0 ? block : ["", ...block]));

@@ -37,6 +37,13 @@ export function findRunOfCommit({ rollouts, runs, commit }: RolloutList, name: s
   }
   const rollout = rollouts.find((each) => each.name === name);
   if (rollout === undefined) throw new AppError("not-found", `the commit has no rollouts/${name}.yaml`);
+  // The present run lacks what was merged, so its success would say nothing about the commit.
+  if (rollout.waiting !== undefined) {
+    throw new AppError("busy", `the commit has started no run, because ${rollout.waiting.version} waits for its turn`, {
+      where: sha,
+      fix: `run \`skerry fleet status\` to see when it can start`,
+    });
+  }
   return startedRun(rollout, runs);
 }
 
@@ -58,7 +65,7 @@ export function findRunOfVersion(
   const refused = rollout?.refused ?? null;
   if (
     refused !== null &&
-    !isWaiting(refused) &&
+    !rollout?.isWaiting &&
     refused !== first.rollouts.find((each) => each.name === name)?.refused
   ) {
     throw noRunStarts(refused);
@@ -67,16 +74,11 @@ export function findRunOfVersion(
   return `waiting for the hub to read version ${version} in rollouts/${name}.yaml${until}`;
 }
 
-function startedRun({ name, refused, deleted }: RolloutView, runs: readonly RunView[]): RunView | string {
+function startedRun({ name, refused, isWaiting, deleted }: RolloutView, runs: readonly RunView[]): RunView | string {
   if (deleted) throw new AppError("not-found", `rollouts/${name}.yaml was deleted`);
-  if (refused !== null && isWaiting(refused)) return refused;
+  if (refused !== null && isWaiting) return refused;
   if (refused !== null) throw noRunStarts(refused);
   return runs.findLast((run) => run.rollout === name) ?? `rollout ${name} has no run yet`;
-}
-
-/** The hub tries these files again at its next poll, when it may have the version. */
-export function isWaiting(refused: string): boolean {
-  return /^unreachable: |; the rollout waits/.test(refused);
 }
 
 export function noRunStarts(refused: string): AppError {

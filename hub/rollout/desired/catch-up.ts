@@ -99,9 +99,13 @@ function checkNotGivenUp(run: Run, site: SiteState): Wait | null {
   return hasGivenUp && requestFor(site, run.id, run.target) === undefined ? { reason: "gave-up" } : null;
 }
 
-/** A candidate that is under way or aborted may be the fix for the stable version. */
-function hasCandidate({ stage, revert, abort }: Run): boolean {
-  return abort !== undefined || (revert === undefined && stage.kind !== "completed");
+/**
+ * A candidate that is under way or aborted may be the fix for the stable version. One that has
+ * waited is no fix. It follows each completion at once, so a site with a closed window would
+ * otherwise miss every version.
+ */
+function hasCandidate({ stage, revert, abort, hasWaited }: Run): boolean {
+  return abort !== undefined || (revert === undefined && stage.kind !== "completed" && hasWaited === undefined);
 }
 
 /**

@@ -77,6 +77,8 @@ export interface Order {
   committedAt?: number;
   /** Is set if `skerry apply` has made the commit. */
   isOfApply?: true;
+  /** Is set if `skerry apply` had let the version wait for an earlier run, so that it is no fix. */
+  hasWaited?: true;
   /** This is the rollout file as it was when the run was planned. */
   spec: Rollout;
   target: Target;

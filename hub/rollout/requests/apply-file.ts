@@ -24,7 +24,7 @@ export type RolloutChange =
       seen: SeenRollout;
       target: Target;
       /** `reason` is set if a person starts a run from an unchanged file. */
-      order: Pick<Run, "spec" | "startedBy" | "author" | "committedAt" | "isOfApply" | "reason">;
+      order: Pick<Run, "spec" | "startedBy" | "author" | "committedAt" | "isOfApply" | "hasWaited" | "reason">;
       /** Is true if the file named a lower version before, whether or not that started a run. */
       wentUp: boolean;
       /** Returns the file and line of a JSON pointer. */

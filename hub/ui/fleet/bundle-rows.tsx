@@ -1,6 +1,6 @@
 import type { BundleStages, StatusView } from "../../../shared/api/status.ts";
 import { bundleHref, rolloutHref } from "../../../shared/findings/status/links.ts";
-import { leadingStage, nextText, splitUpToDate } from "../../../shared/findings/status/stage-text.ts";
+import { leadingStage, nextText, splitUpToDate, waitingTexts } from "../../../shared/findings/status/stage-text.ts";
 import { hubNow } from "../parts/clock.tsx";
 import { PlannedFreezes } from "../parts/fleet-pause.tsx";
 import { Section } from "../parts/section.tsx";
@@ -39,6 +39,11 @@ function Rows({ bundles }: { bundles: readonly BundleStages[] }) {
                 </a>
               </h3>
               <p class="detail">{nextText(all, hubNow())}</p>
+              {waitingTexts(row).map((text) => (
+                <p key={text} class="detail">
+                  {text}
+                </p>
+              ))}
             </div>
             <Stages row={row} />
           </li>

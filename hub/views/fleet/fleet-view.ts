@@ -17,6 +17,7 @@ import { removedBundles } from "../bundles/version-traits.ts";
 import { crashViews } from "../failures/crash-views.ts";
 import { hubFindings } from "../findings/hub-findings.ts";
 import { expectedSites, openIncidents } from "../findings/incidents.ts";
+import { courseViews, waitingVersions, waitingView } from "../runs/promotion-view.ts";
 import { fleetFacts } from "../runs/run-summary.ts";
 import { archivedRunView, runView } from "../runs/run-view.ts";
 import { endedStandingView, standingView, whyNoRunOfFile } from "../runs/standing-view.ts";
@@ -124,11 +125,13 @@ export function rolloutList(snapshot: Snapshot, { commit, isWanted = () => true,
   const byRollout = [...Map.groupBy(wanted, ({ rollout }) => rollout).values()];
   const newest = new Set(last === undefined ? wanted : byRollout.flatMap((runs) => runs.slice(-last)));
   const unread = whyPushIsUnread(snapshot);
+  const courses = courseViews(snapshot);
   return {
     // `rollout watch --version` and `--commit` fail if `refused` is set.
     rollouts: rolloutViews(snapshot).map((view) => ({
       ...view,
       refused: view.refused ?? whyNoRunOfFile(view, snapshot),
+      course: courses.get(view.name),
     })),
     runs: runViews(
       wanted.filter((run) => newest.has(run)),
@@ -197,11 +200,12 @@ export function rolloutViews(snapshot: Snapshot): RolloutView[] {
   const gone = removedBundles(snapshot);
   const newest = lastRuns(snapshot);
   return snapshot.rollouts
-    .map(({ name, commit, sha256, version, refused }) => {
+    .map(({ name, commit, sha256, version, refused, waitsFor }) => {
       const last = newest.get(name);
       const isOver = sha256 === null && (last === undefined || hasEnded(last));
       const isRemoved = isOver || (refused === null && gone.has(last?.target.bundle ?? ""));
       const standing = snapshot.standings?.find(({ rollout }) => rollout === name);
+      const waiting = waitingVersions(snapshot).get(name);
       const file = snapshot.rolloutFiles?.get(name);
       const spec = file?.kind === "read" ? file.spec : last?.spec;
       // A person with a limited role may not see every rollout.
@@ -214,7 +218,9 @@ export function rolloutViews(snapshot: Snapshot): RolloutView[] {
         ...(spec && { bundle: spec.bundle, after }),
         deleted: sha256 === null,
         refused,
+        ...(refused !== null && waitsFor !== undefined && { isWaiting: true as const }),
         ...(isRemoved && { removed: true }),
+        waiting: waiting && waitingView(waiting),
         ...(standing ? standingView(standing, snapshot) : last && hasEnded(last) && endedStandingView(last)),
       };
     })

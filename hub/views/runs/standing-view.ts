@@ -10,22 +10,26 @@ import { keepsVersions } from "../../rollout/model/purpose.ts";
 import { isStopped } from "../../rollout/model/run.ts";
 import { runNumber } from "../../rollout/model/run-id.ts";
 import { revertFactsOf } from "../../rollout/status/revert-facts.ts";
+import { soaksOf } from "../../rollout/status/run-course.ts";
 import { aboutSites, finishSentences, joinSentences, type Sentence } from "../../rollout/status/sentences.ts";
 import type { BehindReason, Standing } from "../../rollout/status/standing.ts";
 import { siteExplanation } from "../failures/failure-reasons.ts";
 import type { Snapshot } from "../snapshot.ts";
+import { waitingVersions } from "./promotion-view.ts";
 
 type Warning = (RolloutWarning & { code: RolloutWarningCode }) | null;
 
 /** A single superseded version is an ordinary fix, so the warning needs this many in a row. */
 const OUTRUN_VERSIONS = 2;
+/** A rollout with planned waves gets the warning after so many times its soaks. */
+const OUTRUN_SOAKS = 3;
 const MAX_SERVED_NAMES = 5;
 
 export function standingView(standing: Standing, snapshot: Snapshot): StandingView {
   // The advice of the other warnings needs a file.
   const checks = standing.serves
     ? [pausedCatchUp, deletedFile]
-    : [pausedCatchUp, stoppedStable, stoppedBefore, stoppedElsewhere, outrun];
+    : [pausedCatchUp, stoppedStable, stoppedBefore, stoppedElsewhere, outrun, notPromoted];
   return {
     stable: versionView(standing.stable),
     candidate: versionView(standing.candidate),
@@ -156,7 +160,7 @@ function stoppedElsewhere(standing: Standing, { runs }: Snapshot): Warning {
   };
 }
 
-function outrun({ rollout, candidate, isStopped: hasEnded }: Standing, { runs, archive }: Snapshot): Warning {
+function outrun({ rollout, candidate, isStopped: hasEnded }: Standing, { runs, archive, now }: Snapshot): Warning {
   const newest = runs.find(({ run }) => run.id === candidate?.run)?.run;
   if (newest === undefined || hasEnded || hasReachedLastWave(newest)) return null;
   const earlier = [...archive, ...runs.map(({ run }) => run)]
@@ -171,11 +175,28 @@ function outrun({ rollout, candidate, isStopped: hasEnded }: Standing, { runs, a
   const versions = new Set(superseded.map(({ target }) => versionKey(target)));
   versions.delete(versionKey(newest.target));
   if (versions.size < OUTRUN_VERSIONS) return null;
+  const isPlanned = newest.spec.waves === "auto";
+  // With planned waves, `skerry apply` lets merges replace runs for a while, and then ends that.
+  if (isPlanned && now - (superseded[0]?.startedAt ?? now) <= OUTRUN_SOAKS * soaksOf(newest)) return null;
+  const advice = isPlanned
+    ? "`skerry apply` does that by itself, if its job can reach the hub with SKERRY_TOKEN."
+    : `With \`waves: auto\` in rollouts/${rollout}.yaml, \`skerry apply\` does that by itself.`;
   return {
     code: "outrun",
     title: `Releases come faster than the soak of rollout ${rollout}`,
     message: `${versions.size} versions in a row were superseded before their last wave, so the sites of that wave got none of them.`,
-    next: `Let ${targetName(newest.target)} complete before the next release. If you merge daily, give each merge to a staging rollout, and promote its version to rollouts/${rollout}.yaml only as often as the soaks allow, as docs/operate/pull-requests.md shows.`,
+    next: `Let ${targetName(newest.target)} complete before the next release. ${advice}`,
+  };
+}
+
+function notPromoted({ rollout }: Standing, snapshot: Snapshot): Warning {
+  const waiting = waitingVersions(snapshot).get(rollout);
+  if (waiting?.isOverdue !== true) return null;
+  return {
+    code: "not-promoted",
+    title: `No job has started ${waiting.bundle} ${waiting.version} in rollout ${rollout}`,
+    message: `The version has waited for the run of ${waiting.present}, and could have started hours ago.`,
+    next: "Run `skerry apply`, and check that the pipeline runs it each hour.",
   };
 }
 

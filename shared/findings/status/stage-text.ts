@@ -56,8 +56,10 @@ export function splitUpToDate(bundles: readonly BundleStages[]): {
 function isUpToDate({ stages }: BundleStages): boolean {
   return stages.every((level, index) =>
     level.every(
-      ({ state, version }) =>
-        state === "done" && (stages[index - 1]?.some((before) => before.version === version) ?? true),
+      ({ state, version, waiting }) =>
+        state === "done" &&
+        waiting === undefined &&
+        (stages[index - 1]?.some((before) => before.version === version) ?? true),
     ),
   );
 }
@@ -74,6 +76,15 @@ export function progressText(stage: Stage): string {
   const [counts, { text }] = [`${sum("done")} of ${sum("all")}`, stageLabel(stage)];
   if (stage.state === "rolling") return sum("all") === "0" ? text : counts;
   return ["failed", "approval", "paused"].includes(stage.state) ? `${counts} (${text})` : text;
+}
+
+/** Says what each newer version of the bundle waits for, and how to start it now. */
+export function waitingTexts({ stages }: BundleStages): string[] {
+  const all = stages.flat();
+  return all.flatMap(({ rollout, waiting }) => {
+    const place = all.length > 1 ? `In rollout ${rollout}, ` : "";
+    return waiting === undefined ? [] : `${place}${waiting.message} ${waiting.next}`;
+  });
 }
 
 /** For example: `next step tomorrow at 04:00`. It is null if no stage waits for a time. */

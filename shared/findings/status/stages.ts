@@ -3,6 +3,7 @@ import type { RolloutView, RunView } from "../../api/fleet.ts";
 import type { BundleStages, Stage, StageState } from "../../api/status.ts";
 import { hasFailed, runVersion } from "../../texts/labels.ts";
 import { runCounts } from "../../texts/run-headline.ts";
+import { decisiveReason } from "../../texts/verdict.ts";
 import type { EntryContext } from "./entry.ts";
 
 export function bundleStages({ fleet: { rollouts, runs }, now }: EntryContext): BundleStages[] {
@@ -22,13 +23,14 @@ function inOrder(files: readonly RolloutView[]): (readonly RolloutView[])[] {
 }
 
 function stageOf(file: RolloutView, run: RunView | undefined, now: number): Stage {
-  const { name: rollout, behind = 0, refused } = file;
+  const { name: rollout, behind = 0, refused, waiting } = file;
   if (run === undefined || (refused !== null && run.phase === "completed"))
     return {
       rollout,
       version: file.version ?? "-",
       state: refused === null ? "waiting" : "refused",
       behind,
+      waiting,
       waves: [],
     };
   const state = stateOf(run, file);
@@ -43,6 +45,7 @@ function stageOf(file: RolloutView, run: RunView | undefined, now: number): Stag
     since: run.since,
     nextAt: times.flatMap((at) => (at && Date.parse(at) > now ? at : [])).toSorted()[0],
     behind,
+    waiting,
     waves: isComplete
       ? []
       : run.waves.map((wave) => ({
@@ -54,10 +57,10 @@ function stageOf(file: RolloutView, run: RunView | undefined, now: number): Stag
 }
 
 function stateOf(run: RunView, { warnings = [], stable }: RolloutView): StageState {
-  const { phase, because } = run;
+  const { phase } = run;
   if (hasFailed(run)) return "failed";
-  if (because.kind === "approval") return "approval";
-  if (because.kind === "after" || because.kind === "queued" || phase === "planned") return "waiting";
+  if (decisiveReason(run, "approval", "takeovers")) return "approval";
+  if (decisiveReason(run, "after", "queued") || phase === "planned") return "waiting";
   if (run.heldBy?.[0]?.effect === "doubts") return "waiting";
   const isStopped = warnings.some(({ code }) => code === "stable-stopped" || code === "catch-up-paused");
   // The version was stable when this run of site records began, and has been reverted since.

@@ -17,13 +17,18 @@ const PROJECT = "git.example.com/fleet";
 export type Variables = Readonly<Record<string, string>>;
 
 export interface Job {
-  name: "check" | "release" | "sites";
+  name: "check" | "release" | "sites" | "catch-up";
   /** The variables and secrets that are set at the Git host. */
   set: Variables;
   /** These are set on the runner itself. */
   env?: Variables;
   /** A check needs the branch of its pull request, and the address of the host's API. */
   request?: { branch: string; api: string; isFork?: boolean };
+}
+
+/** A job needs only this of a fleet. `read` gives the files of the pipeline. */
+export interface JobFleet extends Pick<ReleaseFleet, "origin" | "read"> {
+  clone(name: string, ...options: string[]): Pick<ReleaseFleet, "base" | "folder" | "git" | "read">;
 }
 
 export interface JobResult {
@@ -33,7 +38,7 @@ export interface JobResult {
   read(file: string): string;
 }
 
-function bypassUrl({ origin }: ReleaseFleet): string {
+function bypassUrl({ origin }: JobFleet): string {
   return `ext::env MAY_PUSH_MAIN=1 git %s ${origin}`;
 }
 
@@ -46,7 +51,7 @@ export function squashMerge(fleet: ReleaseFleet, branch: string): void {
   fleet.git("-c", "protocol.ext.allow=always", "push", "--quiet", bypassUrl(fleet), "main");
 }
 
-function startJob(fleet: ReleaseFleet, job: Job, isShallow: boolean) {
+function startJob(fleet: JobFleet, job: Job, isShallow: boolean) {
   const clone = fleet.clone(randomUUID(), ...(isShallow ? ["--depth=1"] : []));
   const config = (...args: string[]) => clone.git("config", "--add", ...args);
   // GitHub's checkout leaves such a header, whose token opens only the fleet repository.
@@ -77,7 +82,7 @@ function startJob(fleet: ReleaseFleet, job: Job, isShallow: boolean) {
 
 /** A pull request gets neither the secrets of an environment nor protected variables. */
 function readable({ name, set }: Job): Variables {
-  const hidden = name === "check" ? /^SKERRY_(RELEASE|PUSH|SITE)_/ : name === "release" ? /^SKERRY_SITE_/ : null;
+  const hidden = name === "check" ? /^SKERRY_(RELEASE|PUSH|SITE)_/ : name === "sites" ? null : /^SKERRY_SITE_/;
   return Object.fromEntries(Object.entries(set).filter(([variable]) => !hidden?.test(variable)));
 }
 
@@ -89,7 +94,7 @@ interface GitHubStep {
   env?: Variables;
 }
 
-async function runAtGitHub(fleet: ReleaseFleet, job: Job): Promise<JobResult> {
+async function runAtGitHub(fleet: JobFleet, job: Job): Promise<JobResult> {
   const workflow = parse(fleet.read(".github/workflows/skerry.yml"));
   const steps: GitHubStep[] = workflow.jobs[job.name].steps;
   const checkout = steps.find(({ uses }) => uses?.startsWith("actions/checkout"))?.with ?? {};
@@ -131,7 +136,7 @@ interface GitLabJob {
   after_script?: string[];
 }
 
-async function runAtGitLab(fleet: ReleaseFleet, job: Job): Promise<JobResult> {
+async function runAtGitLab(fleet: JobFleet, job: Job): Promise<JobResult> {
   const jobs = parse(fleet.read(parse(fleet.read(".gitlab-ci.yml")).include[0].local));
   const extended = (own: GitLabJob): GitLabJob => {
     const parent = own.extends === undefined ? {} : extended(jobs[own.extends]);
