@@ -56,9 +56,6 @@ const VIOLATIONS: Readonly<Record<keyof typeof WHY, Source[]>> = {
   "hub-never-signs": [{ path: "hub/main.ts", text: 'import { signFile } from "../cli/sign/sign-file.ts";\n' }],
   "agent-is-light": [{ path: "agent/plan/plan.ts", text: 'import { ago } from "../../shared/texts/labels.ts";\n' }],
   "public-files": [{ path: "hub/engine/decide.ts", text: 'import { begin } from "../rollout/gates/pass-gates.ts";\n' }],
-  "convert-at-the-edge": [
-    { path: "hub/rollout/step.ts", text: 'import { withBlockCodes } from "../old-releases/old-agents.ts";\n' },
-  ],
   "cli-without-hub": [{ path: "cli/program.ts", text: 'import type { Store } from "../hub/store/store.ts";\n' }],
   "shared-alone": [
     { path: "shared/verify/root.ts", text: 'import type { Store } from "../../agent/store/store.ts";\n' },
@@ -92,8 +89,6 @@ describe("a violation", () => {
     ["of a listed file", "cli/git/file.ts", 'import { HubClient } from "../hub-client.ts";\n'],
     ["in shared", "shared/api/file.ts", 'import { ago } from "../texts/labels.ts";\n'],
     ["in hub/rollout", "hub/rollout/facts/file.ts", 'import { begin } from "../gates/pass-gates.ts";\n'],
-    ["in a converter", "hub/old-releases/old-agents.ts", 'import { step } from "../rollout/step.ts";\n'],
-    ["a converter that has no place yet", "hub/old-releases/file.ts", "export const a = 1;\n"],
     ["a file outside of the modules", "agent/file.ts", "export const a = 1;\n"],
     ["a module that has no place yet", "agent/new-module/file.ts", "export const a = 1;\n"],
   ])("of layers is found: %s", (_title, path, text) => {

@@ -44,9 +44,7 @@ function otherNamesIn(path: string, text: string): string[] {
 it("in messages, help texts and the demo, a person reverts and a site rolls back", () => {
   // The migrations recognise the texts that old releases have stored.
   const found = [...sources, ...read("test/lab/demo/*.ts")]
-    .filter(
-      ({ path, text }) => !/old-releases|migrations/.test(path) && /\bback\b|(?:a|the) return|return\w* to/i.test(text),
-    )
+    .filter(({ path, text }) => !/migrations/.test(path) && /\bback\b|(?:a|the) return|return\w* to/i.test(text))
     .flatMap(({ path, text }) => messagesIn(path, text).flatMap((message) => otherNamesIn(path, message.text)));
   expect(found).toEqual([]);
 });

@@ -31,7 +31,7 @@ export async function previewRollback(
   try {
     const preview = await askForPreview(hub.client, name, withVersion(text, version));
     // A hub that cannot read the files of a version yet tries again after the merge.
-    if (preview.refused?.startsWith("unreachable")) throw new AppError("unreachable", "the hub cannot tell yet");
+    if (preview.isUnread) throw new AppError("unreachable", "the hub cannot tell yet");
     if (preview.refused !== null) notice("waiting", paths, `the hub starts no run for ${file}: ${preview.refused}`);
     return preview;
   } catch (error) {

@@ -11,6 +11,7 @@ import { matchesAnyPattern, shortenDigest } from "../../shared/documents/schema-
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { command } from "../../shared/texts/behind-reasons.ts";
+import { decisiveReason } from "../../shared/texts/verdict.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import type { PublishedVersion } from "../git/bundle-history.ts";
 import { someOf } from "./comparison.ts";
@@ -118,11 +119,11 @@ function differenceAt(
     const advice = `To go on, run ${command("fleet resume")}.`;
     return { cause: `${lacks}, because the fleet is paused`, advice, isDecided: true };
   }
-  const { because } = run;
-  if (because.kind === "after" && because.forSeconds === null) {
-    const isComing = all.some((other) => other.name === because.rollout && other.spec.version === spec.version);
+  const { rollout: awaited, forSeconds } = decisiveReason(run, "after")?.figures ?? {};
+  if (awaited !== undefined && forSeconds === undefined) {
+    const isComing = all.some((other) => other.name === awaited && other.spec.version === spec.version);
     const advice = `Write the version of that rollout into rollouts/${name}.yaml, or remove \`after\` from it.`;
-    if (!isComing) return { cause: `${lacks}, and waits for ${because.rollout}, which does not get it`, advice };
+    if (!isComing) return { cause: `${lacks}, and waits for ${awaited}, which does not get it`, advice };
   }
   const behind = row.behind?.find(({ bundle }) => bundle === spec.bundle);
   const hasFailed = [item?.failed, ...(item?.refused ?? [])].some((each) => each?.digest === digest);

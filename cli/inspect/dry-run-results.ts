@@ -1,6 +1,7 @@
 import type { PreviewView, RunView } from "../../shared/api/fleet.ts";
+import { diffView } from "../../shared/api/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
-import { diffLines, diff as diffSchema } from "../../shared/messages/diff.ts";
+import { diffLines } from "../../shared/messages/diff.ts";
 import type { HubClient } from "../hub-client.ts";
 import { formatTable } from "../output/table.ts";
 
@@ -43,7 +44,7 @@ function namesOf({ sites, first }: PreviewView["rows"][number]): string {
 
 async function linesOfDiff(hub: HubClient, path: string): Promise<string[]> {
   try {
-    const lines = diffLines(await hub.get(diffSchema, path));
+    const lines = diffLines(await hub.get(diffView, path));
     return lines.length === 0 ? ["  none"] : lines;
   } catch (error) {
     if (error instanceof AppError && error.code === "not-found") return ["  no site has sent them to the hub yet"];

@@ -70,7 +70,7 @@ function wideRows(sites: readonly SiteRow[], now: number): Cell[][] {
   const rows = sites.map((site) => [
     site.id,
     stateCell(site),
-    CONNECTION[site.connection],
+    CONNECTION[site.connection] ?? site.connection,
     site.lastHeard === null ? "-" : formatTime(site.lastHeard, now),
     site.agent ?? "-",
     ...facts.map(([, cell]) => (site.facts && cell(site.facts, site)) || "-"),

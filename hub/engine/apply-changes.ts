@@ -37,13 +37,13 @@ export function applyChanges(
       result.kind === "stopped" && !isRepeated
         ? [notice(now, "refused", `rollout ${seen.name}: ${result.message}`, result)]
         : [];
+    const isStored = isRepeated && before.move?.number === seen.move?.number && before.waitsFor === seen.waitsFor;
     applied = {
       hub: {
         ...withRuns(applied.hub, runs),
         files: new Map(applied.hub.files).set(seen.name, seen),
       },
-      rollouts:
-        isRepeated && before.move?.number === seen.move?.number ? applied.rollouts : [...applied.rollouts, seen],
+      rollouts: isStored ? applied.rollouts : [...applied.rollouts, seen],
       notices: [...applied.notices, ...refusal, ...(result.kind === "start" ? startNotices(runs.at(-1) as Run) : [])],
     };
   }

@@ -226,7 +226,7 @@ export function endRestore({
   rollouts,
 }: Pick<EngineState, "meta" | "rolloutFiles" | "rollouts">): Batch {
   if (meta.restored === null) return {};
-  const isUnread = [...rollouts.values()].some(({ refused }) => refused?.startsWith("unreachable: ") === true);
+  const isUnread = [...rollouts.values()].some(({ refused, waitsFor }) => refused !== null && waitsFor === "files");
   if (rolloutFiles !== null && !isUnread) return { meta: { ...meta, restored: null } };
   throw new AppError("unreachable", "this hub was restored, and has not read the whole fleet repository since", {
     fix: "try again in a moment",

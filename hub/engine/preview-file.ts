@@ -39,8 +39,10 @@ export function previewFile({ name, ...draft }: DraftFile, state: EngineState, n
     if (!groups.has(key)) groups.set(key, { ...outcome, sites: [] });
     groups.get(key)?.sites.push(id);
   }
+  const seen = hub.files.get(name);
   return {
-    refused: hub.files.get(name)?.refused ?? null,
+    refused: seen?.refused ?? null,
+    ...(seen?.waitsFor === "files" && { isUnread: true }),
     isRollbackRun: run !== undefined && isRollbackRun(run),
     provenWaves: run?.plan.waves.flatMap((wave, index) => (isProvenWave(run, index) ? wave.name : [])) ?? [],
     groups: [...groups.values()],

@@ -11,6 +11,7 @@ import { knownAnswer, knownRequest } from "../../shared/api/known.ts";
 import { logList, logRequest } from "../../shared/api/logs.ts";
 import { auditList, peopleList } from "../../shared/api/people.ts";
 import { repairAnswer, restartRequest, resumeRequest, suspendRequest } from "../../shared/api/repair.ts";
+import { diffView } from "../../shared/api/rollout.ts";
 import { statusView } from "../../shared/api/status.ts";
 import {
   fleetVerbAnswer,
@@ -23,7 +24,6 @@ import {
   verbAnswer,
   verbRequest,
 } from "../../shared/api/verb.ts";
-import { diff } from "../../shared/messages/diff.ts";
 import { FLEET_VERBS, SITE_VERBS, VERBS, type Verb } from "../../shared/run-verbs.ts";
 import type { Permission } from "../../shared/user-roles.ts";
 import type { ReadRoute } from "./api-route.ts";
@@ -71,14 +71,8 @@ export const API_ROUTES: readonly ApiRoute[] = [
   {
     name: "exportFleet",
     path: "/api/v1/fleet/export",
-    summary:
-      "What `skerry rollout plan` needs to work without a hub; `?with=scope` adds the signed scopes, `health=true` the health of bundles, `timing=true` what decides when waves open, `steps=true` what decides which steps a site needs, and `choice=true` what decides which sites a wave takes; `bundle` limits what sites run to one bundle",
+    summary: "What `skerry rollout plan` needs to work without a hub; `bundle` limits what sites run to one bundle",
     query: z.object({
-      with: z.optional(z.literal("scope")),
-      health: z.optional(z.literal("true")),
-      timing: z.optional(z.literal("true")),
-      steps: z.optional(z.literal("true")),
-      choice: z.optional(z.literal("true")),
       bundle: z.optional(z.string()),
     }),
     answer: fleetExport,
@@ -87,7 +81,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
     name: "getDiff",
     path: `${runPath}/diffs/{hash}`,
     summary: "What a run would change at the sites that reported this hash",
-    answer: diff,
+    answer: diffView,
   },
   { name: "getReturn", path: `${runPath}/return`, summary: "What the verb `revert` would do", answer: revertView },
   {

@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
 import { dnsLabel, siteId, version } from "../documents/schema-types.ts";
+import { openEnum } from "../open-enum.ts";
 import { revertView } from "./fleet.ts";
 import { siteVerbRequest } from "./verb.ts";
 
@@ -18,7 +19,7 @@ const siteGroup = z.object({
   to: version,
   /** The sites have missed this version, and update to it afterwards. */
   later: z.optional(version),
-  waitsFor: z.optional(z.enum(["connection", "hold", "drive"])),
+  waitsFor: z.optional(openEnum(["connection", "hold", "drive"])),
   /** Is set if the sites get the older values of an earlier site record. */
   olderValues: z.optional(z.literal(true)),
   /** Says why `to` refuses the values that the sites would otherwise keep. */

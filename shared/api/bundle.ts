@@ -10,6 +10,7 @@ import {
   versionOrder,
 } from "../documents/schema-types.ts";
 import { ERROR_CODES } from "../errors.ts";
+import { openEnum } from "../open-enum.ts";
 import { RUN_PHASES } from "../run-verbs.ts";
 import { authoredCommit } from "./commits.ts";
 import { crashRate } from "./crashes.ts";
@@ -63,10 +64,10 @@ const bundleVersion = z.object({
     }),
   ),
   /** Says why the hub refuses the version, or is null if the hub accepts it. */
-  refused: z.nullable(z.object({ code: z.enum(ERROR_CODES), message: z.string() })),
+  refused: z.nullable(z.object({ code: openEnum(ERROR_CODES), message: z.string() })),
   /** The newest run comes first. */
   runs: z.array(
-    z.object({ id: dnsLabel, rollout: dnsLabel, phase: z.enum(RUN_PHASES), startedAt: timestamp, result: runResult }),
+    z.object({ id: dnsLabel, rollout: dnsLabel, phase: openEnum(RUN_PHASES), startedAt: timestamp, result: runResult }),
   ),
   /**
    * Counts the sites that run the version, and names the first few.

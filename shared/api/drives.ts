@@ -1,6 +1,7 @@
 import * as z from "zod/mini";
 import { dnsLabel, positiveInteger, sha256, siteId, version } from "../documents/schema-types.ts";
 import { visit } from "../messages/drive.ts";
+import { openEnum } from "../open-enum.ts";
 import { statedNameSchema } from "./verb.ts";
 
 /** These schemas describe what goes onto a USB drive for a site, and what comes back. */
@@ -34,7 +35,7 @@ export const visitAnswer = z.object({
    * A report is `stored`, or `outdated` if the hub has this report or a newer one. A machine is
    * `waiting` or `accepted`.
    */
-  state: z.enum(["stored", "outdated", "waiting", "accepted"]),
+  state: openEnum(["stored", "outdated", "waiting", "accepted"]),
   message: z.string(),
 });
 export type VisitAnswer = z.infer<typeof visitAnswer>;

@@ -5,6 +5,8 @@ import { dnsLabel, siteId, version } from "../documents/schema-types.ts";
 export const filePreview = z.object({
   /** Says why the file would start no run. Sites may roll back nevertheless. */
   refused: z.nullable(z.string()),
+  /** Is set if the hub could not read the version yet, and so cannot tell. */
+  isUnread: z.optional(z.literal(true)),
   /** Is true if the run would be a rollback run, which ignores `after`. */
   isRollbackRun: z.boolean(),
   /** Names the waves that would need no soak and no approval. */

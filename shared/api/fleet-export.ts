@@ -17,19 +17,18 @@ import {
 import { variableDeclaration } from "../documents/variable.ts";
 import { ownerSettings } from "../messages/owner.ts";
 import { REPORTED_STATES } from "../messages/report.ts";
+import { openEnum } from "../open-enum.ts";
 
 /**
  * The hub answers `GET /api/v1/fleet/export` with this document, which lets `skerry rollout plan`
- * work without a hub. The document contains no secrets.
+ * work without a hub. The document contains no secrets. People keep it in files, so the
+ * parts that an earlier release did not export are optional.
  */
-export const fleetExport = z.strictObject({
+export const fleetExport = z.object({
   kind: z.literal("FleetExport/v1"),
   fleet: dnsLabel,
   at: timestamp,
-  /**
-   * Holds what decides when a run can go on. The hub sends this field, and the others that refer to
-   * it, only for `?timing=true`, because `skerry` before 0.8.0 refuses them.
-   */
+  /** Holds what decides when a run can go on. */
   timing: z.optional(
     z.object({
       /** Is true if runs wait for a person, because the fleet is paused or the hub was restored. */
@@ -41,10 +40,7 @@ export const fleetExport = z.strictObject({
       completed: z.array(z.object({ rollout: dnsLabel, digest: sha256, at: timestamp })),
     }),
   ),
-  /**
-   * Holds what decides which steps a site needs. The hub sends this field only for `?steps=true`,
-   * because `skerry` before 0.8.0 refuses it.
-   */
+  /** Holds what decides which steps a site needs. */
   upgrades: z.optional(
     z.object({
       /** Maps the digest of each version that has `from` to that version order. */
@@ -53,10 +49,7 @@ export const fleetExport = z.strictObject({
       steps: z.array(z.object({ rollout: dnsLabel, digest: sha256, sites: labelSelector })),
     }),
   ),
-  /**
-   * Holds what decides which sites `take` and `upTo` choose. The hub sends this field only for
-   * `?choice=true`, because `skerry` before 0.11.0 refuses it.
-   */
+  /** Holds what decides which sites `take` and `upTo` choose. */
   choice: z.optional(
     z.object({
       longSilent: z.array(siteId),
@@ -70,7 +63,7 @@ export const fleetExport = z.strictObject({
   ),
   /** The sites are sorted by id. */
   sites: z.array(
-    z.strictObject({
+    z.object({
       id: siteId,
       labels,
       /** These patterns match the bundles that the site record allows. */
@@ -80,31 +73,27 @@ export const fleetExport = z.strictObject({
       sets: z.optional(z.record(dnsLabel, z.array(variableName))),
       /** Says why the site gets no new assignments. */
       barred: z.optional(z.string()),
-      /** Is set if the site is offline or held. See `timing`. */
+      /** Is set if the site is offline or held. */
       isAbsent: z.optional(z.literal(true)),
-      /** Is set if the site is updated by USB drive. See `timing`. */
+      /** Is set if the site is updated by USB drive. */
       isVisited: z.optional(z.literal(true)),
-      /** Is set if the site's owner decides when an update starts. See `timing`. */
-      owner: z.optional(ownerSettings),
+      /** Is set if the site's owner decides when an update starts. */
+      owner: z.optional(z.object(ownerSettings.shape)),
       /**
        * Lists what the site runs. `marks` holds the highest version order that the site has had,
        * and the lowest that it may still run.
        */
       runs: z.array(
-        z.strictObject({
+        z.object({
           bundle: dnsLabel,
           digest: shortDigest,
           marks: z.optional(z.tuple([versionOrder, versionOrder])),
           previous: z.optional(shortDigest),
           /** Names the Jobs of the site's last upgrade, because a rollback does not undo them. */
           jobs: z.optional(z.array(z.string())),
-          /**
-           * The hub sends these two only for `?health=true`, because `skerry` before 0.7.0 refuses
-           * them.
-           */
-          state: z.optional(z.enum(REPORTED_STATES)),
-          objects: z.optional(z.strictObject({ total: count, healthy: count, drifted: count })),
-          /** These two show whether the site has already soaked a version. See `timing`. */
+          state: z.optional(openEnum(REPORTED_STATES)),
+          objects: z.optional(z.object({ total: count, healthy: count, drifted: count })),
+          /** These two show whether the site has already soaked a version. */
           values: z.optional(valuesHash),
           healthySince: z.optional(timestamp),
         }),
@@ -115,18 +104,17 @@ export const fleetExport = z.strictObject({
    * Lists the versions in the fleet repository with their variables, and the versions of the runs.
    */
   versions: z.array(
-    z.strictObject({
+    z.object({
       bundle: dnsLabel,
       version,
       digest: sha256,
       pair: versionOrder,
       floor: versionOrder,
       variables: z.optional(z.record(variableName, variableDeclaration)),
-      /** The hub sends this only for `?with=scope`, because `skerry` before 0.4.0 refuses it. */
       scope: z.optional(bundleManifest.shape.scope),
-      /** The signed delays of the scope begin at this time. See `timing`. */
+      /** The signed delays of the scope begin at this time. */
       createdAt: z.optional(timestamp),
-      /** Is set if this is the removal of the bundle. See `timing`. */
+      /** Is set if this is the removal of the bundle. */
       removes: z.optional(z.literal(true)),
     }),
   ),

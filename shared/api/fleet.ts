@@ -19,6 +19,7 @@ import { keptObject } from "../messages/kept-objects.ts";
 import { BUNDLE_FLAGS, IMAGE_STATES, REPORTED_STATES } from "../messages/report.ts";
 import { scaledWorkload } from "../messages/scaled-workloads.ts";
 import { reportedSuspension } from "../messages/suspension.ts";
+import { openEnum } from "../open-enum.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../run-verbs.ts";
 import { changeOrigin } from "./change-origin.ts";
 import { commonTrait, crashesView, siteCrashes } from "./crashes.ts";
@@ -27,7 +28,8 @@ import { factsView } from "./facts.ts";
 import { findingView } from "./finding.ts";
 import { forecast } from "./forecast.ts";
 import { networkView, settingsView } from "./network.ts";
-import { heldByView, note, outcome, ranJob, runStatus, sentenceView } from "./run-status.ts";
+import { courseView, waitingView } from "./promotion.ts";
+import { byDrive, heldByView, keeping, note, outcome, ranJob, sentenceView } from "./run-status.ts";
 import { behindView, standingView } from "./standing.ts";
 
 /**
@@ -48,7 +50,7 @@ export const CONNECTIONS = ["online", "offline", "unknown", "never"] as const;
  */
 export const BUNDLE_STATES = [...REPORTED_STATES, "none"] as const;
 
-const code = z.enum(ERROR_CODES);
+const code = openEnum(ERROR_CODES);
 
 const suspension = z.object(reportedSuspension.shape);
 
@@ -83,7 +85,7 @@ export const bundleView = z.object({
   record: z.nullable(positiveInteger),
   /** This is the version that the site had committed before. It is left out if there is none. */
   previous: z.optional(shortDigest),
-  state: z.enum(BUNDLE_STATES),
+  state: openEnum(BUNDLE_STATES),
   since: z.nullable(timestamp),
   /** Says for how many seconds the bundle had been healthy at the time of the report. */
   healthyFor: count,
@@ -95,7 +97,7 @@ export const bundleView = z.object({
   /** Says why the site does not start the assigned version. */
   blocked: z.optional(
     z.object({
-      reason: z.enum(BLOCK_REASONS),
+      reason: openEnum(BLOCK_REASONS),
       code: z.optional(code),
       message: z.optional(z.string()),
       /** Says when the wait ends, if it only depends on time. */
@@ -114,7 +116,7 @@ export const bundleView = z.object({
    */
   images: z.optional(
     z.object({
-      state: z.enum(IMAGE_STATES),
+      state: openEnum(IMAGE_STATES),
       message: z.string(),
       needsSetUp: z.optional(z.literal(true)),
       needsDiskSpace: z.optional(z.literal(true)),
@@ -139,7 +141,7 @@ export const bundleView = z.object({
    * Says why the site would refuse the running version if it were new, because of its signing keys
    * or its epoch.
    */
-  flags: z.array(z.enum(BUNDLE_FLAGS)),
+  flags: z.array(openEnum(BUNDLE_FLAGS)),
   /** This is the epoch of the bundle's delegation in the newest root, or null if there is none. */
   epoch: z.nullable(positiveInteger),
   /** Names a run that the site ignores because the site has a newer version, or is null. */
@@ -156,8 +158,7 @@ export const siteView = z.object({
   state: z.string(),
   /** Lists all that the hub has noticed about the site. */
   findings: z.array(findingView),
-  condition: z.optional(z.string()),
-  connection: z.enum(CONNECTIONS),
+  connection: openEnum(CONNECTIONS),
   /**
    * Says when an offline site's connection ended. If the hub did not see that, this is the time of
    * the site's last message.
@@ -228,7 +229,7 @@ export const siteView = z.object({
 export const waveView = z.object({
   name: dnsLabel,
   /** While a wave is `open`, its sites get the version and the hub evaluates its gate. */
-  state: z.enum(["waiting", "open", "passed"]),
+  state: openEnum(["waiting", "open", "passed"]),
   soakSeconds: z.number(),
   /** This percentage of the counted sites must be healthy. */
   success: z.string(),
@@ -243,7 +244,7 @@ export const waveView = z.object({
   sites: z.array(z.object({ site: siteId, outcome, since: timestamp, code: z.nullable(code), note })),
 });
 
-const verb = z.enum(Object.keys(VERBS) as [Verb, ...Verb[]]);
+const verb = openEnum(Object.keys(VERBS) as [Verb, ...Verb[]]);
 
 /**
  * Describes what the run would change, according to its sites. Sites with the same diff share a
@@ -322,21 +323,28 @@ export const runView = z.object({
   /** Is set if `version` is the removal of the bundle. */
   removes: z.exactOptional(z.literal(true)),
   startedAt: timestamp,
-  phase: z.enum(RUN_PHASES),
+  phase: openEnum(RUN_PHASES),
   /** Says when the phase, or the current step of the phase, started. */
   since: timestamp,
   /** Names the open wave, even while the run is paused. */
   wave: z.nullable(dnsLabel),
-  step: z.nullable(z.enum(["opening", "soaking", "gating"])),
+  step: z.nullable(openEnum(["opening", "soaking", "gating"])),
   waves: z.array(waveView),
   /** Lists the sites that the rollout selects but that are in no wave. */
   left: z.array(z.object({ site: siteId, why: z.string() })),
-  because: runStatus,
   /**
-   * Lists everything that holds the run, with the reason of `because` first. It is left out if
+   * Lists everything that holds the run, with the decisive reason first. It is left out if
    * nothing does.
    */
   heldBy: z.exactOptional(z.array(heldByView)),
+  /** Is set while the run is reverting or reverted. `back` of `of` sites have rolled back. */
+  rollback: z.exactOptional(z.object({ back: count, of: count })),
+  /** Is set if the run had been reverted when a newer run superseded it. */
+  wasReverted: z.exactOptional(z.literal(true)),
+  /** Is set if the bundle forbids a rollback from the run's version. */
+  allowsNoRollback: z.exactOptional(z.literal(true)),
+  keeping,
+  byDrive,
   /**
    * Lists what keeps the run from giving its version to further sites. The kinds are `person`,
    * `gate`, `elsewhere`, `crashes`, `restore`, `fleet`, `freeze`, `file`, `staging`, `stopped`,
@@ -375,7 +383,7 @@ export const runView = z.object({
       }),
     ),
   ),
-  /** Explains `because` in sentences: what has happened, and what the run is waiting for. */
+  /** Says what has happened, and what the run is waiting for. */
   words: z.string(),
   /**
    * Holds the same text sentence by sentence, so that a client can leave out what it has already
@@ -477,7 +485,13 @@ export const rolloutView = z.object({
   removed: z.optional(z.boolean()),
   /** Says why the current file starts no run. */
   refused: z.nullable(z.string()),
+  /** Is set if the refusal ends by itself, once the hub can read the version. */
+  isWaiting: z.optional(z.literal(true)),
   ...z.partial(standingView).shape,
+  /** Is set if a newer version is published for the rollout, and waits for its turn. */
+  waiting: z.optional(waitingView),
+  /** Only `GET /api/v1/rollouts` has this, and only for a rollout that has had a run. */
+  course: z.optional(courseView),
 });
 
 export const freezeDates = z.object({
@@ -584,7 +598,7 @@ export const eventView = z.object({
   /** `at` comes from the site's clock, and `storedAt` from the hub's clock. */
   at: timestamp,
   storedAt: timestamp,
-  kind: z.enum(EVENT_KINDS),
+  kind: openEnum(EVENT_KINDS),
   bundle: z.nullable(dnsLabel),
   digest: z.nullable(shortDigest),
   version: z.nullable(version),

@@ -1,14 +1,14 @@
 import * as z from "zod/mini";
 import { auditRow } from "../audit/entry.ts";
 import { positiveInteger } from "../documents/schema-types.ts";
-import { grant } from "../grants/grant.ts";
+import { grantView } from "./verb.ts";
 
 /** The hub answers `GET /api/v1/people` with this list of who may do what. */
 export const peopleList = z.object({
   /** Lists the owners of tokens, sorted by name. */
-  people: z.array(z.object({ name: z.string(), grants: z.array(grant) })),
+  people: z.array(z.object({ name: z.string(), grants: z.array(grantView) })),
   /** Says what the members of each group of the identity provider may do. */
-  groups: z.array(z.extend(grant, { group: z.string() })),
+  groups: z.array(z.extend(grantView, { group: z.string() })),
 });
 
 export type PeopleList = z.infer<typeof peopleList>;

@@ -1,5 +1,7 @@
 import * as z from "zod/mini";
-import { count, dnsLabel, timestamp, version } from "../documents/schema-types.ts";
+import { count, dnsLabel, sha256, timestamp, version } from "../documents/schema-types.ts";
+import { CHANGE_KINDS } from "../messages/diff.ts";
+import { openEnum } from "../open-enum.ts";
 import { rolloutView, runView } from "./fleet.ts";
 import { outcome, runResult } from "./run-status.ts";
 
@@ -59,6 +61,7 @@ export const rolloutDetails = z.extend(rolloutView, {
 export const runDetails = z.extend(runView, origin);
 
 const left = z.optional(z.object({ count }));
+const fieldChange = z.object({ path: z.string(), from: z.optional(z.string()), to: z.optional(z.string()) });
 
 /**
  * The hub answers `GET .../runs/{id}/changes` with this comparison between the signed content of
@@ -79,9 +82,9 @@ export const runChanges = z.object({
         z.object({
           /** Names an object, `bundle.json`, or an overlay as `patch FILE`. */
           object: z.string(),
-          action: z.enum(["create", "change", "delete"]),
+          action: openEnum(["create", "change", "delete"]),
           /** The values are written as JSON. The values of a Secret are left out. */
-          fields: z.array(z.object({ path: z.string(), from: z.optional(z.string()), to: z.optional(z.string()) })),
+          fields: z.array(fieldChange),
           words: z.optional(z.string()),
           left,
         }),
@@ -92,6 +95,24 @@ export const runChanges = z.object({
   ),
   /** Says why `content` is null. */
   missing: z.nullable(z.string()),
+});
+
+const omitted = z.optional(z.object({ count, sha256 }));
+
+/** The hub answers `GET .../runs/{id}/diffs/{hash}` with what a dry run has found at some sites. */
+export const diffView = z.object({
+  objects: z.array(
+    z.object({
+      object: z.string(),
+      action: openEnum(CHANGE_KINDS),
+      fields: z.optional(z.array(fieldChange)),
+      left: omitted,
+      words: z.optional(z.string()),
+      warnings: z.optional(z.array(z.string())),
+    }),
+  ),
+  unchanged: count,
+  left: omitted,
 });
 
 export type RunChanges = z.infer<typeof runChanges>;

@@ -2,6 +2,7 @@ import * as z from "zod/mini";
 import { SITE_OUTCOMES } from "../documents/rollout.ts";
 import { count, dnsLabel, siteId, timestamp } from "../documents/schema-types.ts";
 import { ERROR_CODES } from "../errors.ts";
+import { openEnum } from "../open-enum.ts";
 
 /**
  * These schemas explain the state of a run: the numbers at its gate, and the sites that it waits
@@ -9,8 +10,8 @@ import { ERROR_CODES } from "../errors.ts";
  */
 
 const ordered = <T extends z.core.SomeType>(element: T) => z.readonly(z.array(element));
-const code = z.nullable(z.enum(ERROR_CODES));
-export const outcome = z.enum(SITE_OUTCOMES);
+const code = z.nullable(openEnum(ERROR_CODES));
+export const outcome = openEnum(SITE_OUTCOMES);
 /**
  * A note gives more detail than an outcome. Newer hubs may add notes, so the schemas accept any
  * string.
@@ -81,8 +82,7 @@ const pauseReason = z.discriminatedUnion("kind", [
   }),
   // More than `atMost` of the sites are offline.
   z.object({ kind: z.literal("silent"), sites: ordered(siteId), of: count, atMost: z.string() }),
-  // A pause for crashes, or for failures in another rollout, is not a kind of its own, because
-  // released versions of `skerry` refuse kinds that they do not know.
+  // This kind also stands for a pause for crashes, or for failures in another rollout.
   z.object({
     kind: z.literal("person"),
     who: z.string(),
@@ -109,7 +109,7 @@ const waiting = { wave: dnsLabel, healthy: count, of: count, waitingFor: some, e
  */
 export const ranJob = z.object({ job: z.string(), sites: count });
 /** Lists the sites that stay on a reverted version because the revert does not cover them. */
-const keeping = z.exactOptional(some);
+export const keeping = z.exactOptional(some);
 /** `back` of `of` sites run their previous version again. The sites in `left` cannot roll back. */
 const rollback = {
   why: pauseReason,
@@ -129,15 +129,16 @@ const rollback = {
 const blockingRun = z.object({ run: dnsLabel, rollout: dnsLabel, site: siteId, sites: count });
 
 /** How a run had ended before a newer one superseded it. Other runs leave it out. */
-export const runResult = z.optional(z.enum(["failed", "completed", "reverted"]));
+export const runResult = z.optional(openEnum(["failed", "completed", "reverted"]));
 
 /**
  * Is set if all sites of the run are updated by USB drive. `updated` counts those that had the
  * version at their last visit.
  */
-const byDrive = z.optional(z.object({ updated: count, of: count }));
+export const byDrive = z.optional(z.object({ updated: count, of: count }));
 
-export const runStatus = z.discriminatedUnion("kind", [
+/** The hub decides with this status. The API has `phase` and `heldBy` in its place. */
+const runStatus = z.discriminatedUnion("kind", [
   // Before the first wave: fewer than `needed` sites are ready.
   z.object({
     kind: z.literal("preparing"),
@@ -231,7 +232,7 @@ export const heldByView = z.object({
 });
 export type HeldByView = z.infer<typeof heldByView>;
 
-/** Says what a run waits for, or how it ended. The web UI reads these values and parses no text. */
+/** Says what a run waits for, or how it ended. */
 export type RunStatus = z.infer<typeof runStatus>;
 export type WaveProgress = Omit<Extract<RunStatus, { kind: "moving" }>, "kind">;
 export type NotCounted = Pick<WaveProgress, "offline" | "held" | "deferred">;

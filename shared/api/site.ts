@@ -10,6 +10,7 @@ import {
   version,
 } from "../documents/schema-types.ts";
 import { ERROR_CODES } from "../errors.ts";
+import { openEnum } from "../open-enum.ts";
 import { SITE_VERBS } from "../run-verbs.ts";
 import { USER_ROLES } from "../user-roles.ts";
 import { changeOrigin } from "./change-origin.ts";
@@ -49,7 +50,7 @@ const pastVersion = z.object({
   digest: shortDigest,
   removes,
   /** `reverted` means that the site rolled back to this version. */
-  how: z.enum(["committed", "reverted"]),
+  how: openEnum(["committed", "reverted"]),
   from: timestamp,
   /** This is null for the site's last version. */
   until: z.nullable(timestamp),
@@ -88,7 +89,7 @@ const siteFailure = z.object({
   version: z.nullable(version),
   digest: z.nullable(shortDigest),
   removes,
-  code: z.nullable(z.enum(ERROR_CODES)),
+  code: z.nullable(openEnum(ERROR_CODES)),
   object: z.nullable(z.string()),
   message: z.nullable(z.string()),
 });
@@ -160,20 +161,20 @@ export const siteDetails = z.extend(siteView, {
    * the first connection.
    */
   connections: z.array(
-    z.object({ state: z.enum(["online", "offline"]), from: timestamp, until: z.nullable(timestamp) }),
+    z.object({ state: openEnum(["online", "offline"]), from: timestamp, until: z.nullable(timestamp) }),
   ),
   /** Lists the verbs that the hub would accept now. */
-  verbs: z.array(z.enum(SITE_VERBS)),
+  verbs: z.array(openEnum(SITE_VERBS)),
   /** Lists the verbs for the site, with the roles that may use each verb. */
   actions: z.array(
     z.object({
-      verb: z.enum(SITE_VERBS),
-      roles: z.array(z.enum(USER_ROLES)),
+      verb: openEnum(SITE_VERBS),
+      roles: z.array(openEnum(USER_ROLES)),
     }),
   ),
 });
 
-const health = z.enum(["healthy", "progressing", "failed"]);
+const health = openEnum(["healthy", "progressing", "failed"]);
 
 const podView = z.object({
   name: z.string(),

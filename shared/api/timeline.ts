@@ -1,6 +1,8 @@
 /** These schemas describe what has happened in the fleet, and what is going to happen. */
+
 import * as z from "zod/mini";
 import { count, dnsLabel, siteId, timestamp } from "../documents/schema-types.ts";
+import { openEnum } from "../open-enum.ts";
 
 /** Newer hubs may add kinds, so the schema accepts any string. */
 export type TimelineKind =
@@ -16,7 +18,7 @@ const timelineEntry = z.object({
   at: timestamp,
   /** This is null while the end is open, and left out for a single moment. */
   until: z.optional(z.nullable(timestamp)),
-  severity: z.enum(["error", "warning", "notice", "normal"]),
+  severity: openEnum(["error", "warning", "notice", "normal"]),
   /** The title is short, and `detail` adds a few words. Neither contains a time. */
   title: z.string(),
   detail: z.optional(z.string()),

@@ -1,20 +1,23 @@
 import * as z from "zod/mini";
 import { dnsLabel, siteId, timestamp } from "../documents/schema-types.ts";
 import { grant } from "../grants/grant.ts";
+import { openEnum } from "../open-enum.ts";
 import { FLEET_VERBS } from "../run-verbs.ts";
 import { USER_ROLES } from "../user-roles.ts";
 import { fleetPauseView, freezeDates, runView } from "./fleet.ts";
 
 /** These schemas describe the commands that people send to the hub's API, and the API's errors. */
 
+export const grantView = z.object({ ...grant.shape, roles: z.array(openEnum(USER_ROLES)) });
+
 /** The hub answers `GET /api/v1/me` with this description of who is signed in. */
 export const meView = z.object({
   /** This is null for the hub's shared token. */
   name: z.nullable(z.string()),
   /** Lists the roles of all grants together. */
-  roles: z.array(z.enum(USER_ROLES)),
+  roles: z.array(openEnum(USER_ROLES)),
   /** The grants say where each role applies. */
-  grants: z.array(grant),
+  grants: z.array(grantView),
   /** This is null if the caller sent a token in a header. */
   session: z.nullable(z.object({ until: timestamp })),
 });
@@ -73,7 +76,7 @@ export const problem = z.object({
   type: z.literal("about:blank"),
   title: z.string(),
   status: z.int(),
-  code: z.enum(PROBLEMS),
+  code: openEnum(PROBLEMS),
   detail: z.string(),
   /** Says how to solve the problem. */
   fix: z.optional(z.string()),
@@ -109,7 +112,7 @@ const siteChange = z.object({
 });
 
 export const fleetVerbAnswer = z.object({
-  verb: z.enum(FLEET_VERBS),
+  verb: openEnum(FLEET_VERBS),
   /** Lists the runs that the command paused or resumed. */
   runs: z.array(dnsLabel),
   /** Lists the runs that stay paused for a reason of their own. */

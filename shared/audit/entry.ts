@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
 import { positiveInteger, sha256, timestamp } from "../documents/schema-types.ts";
+import { openEnum } from "../open-enum.ts";
 
 /** The ways in which the hub can know who made a change. */
 export const PROOFS = [
@@ -37,7 +38,7 @@ const fields = {
 /** Records a change that somebody made, or a sign-in. */
 export const auditEntry = z.strictObject(fields);
 /** An entry as it is stored. Its hash covers the entry, its number and the previous row's hash. */
-export const auditRow = z.strictObject({ number: positiveInteger, ...fields, hash: sha256 });
+export const auditRow = z.strictObject({ number: positiveInteger, ...fields, by: openEnum(PROOFS), hash: sha256 });
 
 export type AuditEntry = Readonly<z.infer<typeof auditEntry>>;
 export type AuditRow = Readonly<z.infer<typeof auditRow>>;

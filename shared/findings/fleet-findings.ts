@@ -1,10 +1,10 @@
 /** These detectors find the trouble of runs, rollouts, versions and the hub. */
 
 import type { FleetView, RunView } from "../api/fleet.ts";
+import type { RunStatus } from "../api/run-status.ts";
 import { ROLLOUT_WARNINGS } from "../api/standing.ts";
 import { formatTimestamp } from "../documents/schema-types.ts";
 import { needsPerson, usedDependencies } from "../texts/dependency-text.ts";
-import { judgeByBlockers } from "../texts/verdict.ts";
 import type { WaitingMachine } from "../texts/waiting-machines.ts";
 import { type Finding, groupKey } from "./causes.ts";
 
@@ -21,7 +21,8 @@ export type RunCause =
   | "run-paused"
   | "approval";
 
-interface Run extends Pick<RunView, "id" | "rollout" | "bundle" | "because" | "blockers" | "since"> {
+interface Run extends Pick<RunView, "id" | "rollout" | "bundle" | "blockers" | "since"> {
+  status: RunStatus;
   /** This is null if the run has no finding. */
   cause: RunCause | null;
 }
@@ -75,30 +76,31 @@ function waitingRuns(fleet: FleetState): Finding[] {
     const { cause } = run;
     if (cause === null) return [];
     const { id, rollout, bundle, since } = run;
-    const explainedBy = run.because.kind === "paused" ? explanationOfPause(run, fleet) : undefined;
+    const explainedBy = run.status.kind === "paused" ? explanationOfPause(run, fleet) : undefined;
     return { cause, run: id, rollout, bundle, since, ...(explainedBy !== undefined && { explainedBy }) };
   });
 }
 
 /** A revert covers one rollout or one wave, so other sites may stay on the version. */
 function revertedVersionsInUse({ runs }: FleetState): Finding[] {
-  return runs.flatMap(({ id, rollout, bundle, because }) =>
-    "keeping" in because ? { cause: "reverted-in-use", run: id, rollout, bundle } : [],
+  return runs.flatMap(({ id, rollout, bundle, status }) =>
+    "keeping" in status ? { cause: "reverted-in-use", run: id, rollout, bundle } : [],
   );
 }
+
+const ENDING_BY_THEMSELVES: ReadonlySet<string> = new Set(["freeze", "mirror", "after", "queued"]);
 
 /** Another finding explains a pause only if the run would go on without that finding. */
 function explanationOfPause(run: Run, fleet: FleetState): string | undefined {
   const { blockers = [] } = run;
   const needsOnly = (...kinds: string[]): boolean =>
-    !judgeByBlockers({ status: run.because, blockers: blockers.filter(({ kind }) => !kinds.includes(kind)) })
-      .needsPerson;
+    blockers.every(({ kind }) => kinds.includes(kind) || ENDING_BY_THEMSELVES.has(kind));
   if (needsOnly("fleet")) return "fleet-paused";
   if (fleet.restored !== undefined && needsOnly("fleet", "restore")) return "restored";
   const crashes = fleet.crashes?.filter(({ pausedRuns }) => pausedRuns.includes(run.id));
   if (needsOnly("crashes")) return crashingVersions({ crashes }).map(groupKey)[0];
   // If another run waits behind this one, this run's own advice says how that run can continue.
-  const isAwaited = fleet.runs.some(({ because }) => because.kind === "queued" && because.run === run.id);
+  const isAwaited = fleet.runs.some(({ status }) => status.kind === "queued" && status.run === run.id);
   const { warnings = [] } = fleet.rollouts.find(({ name }) => name === run.rollout) ?? {};
   const isDeleted = warnings.some(({ code }) => code === "file-deleted");
   return isDeleted && !isAwaited && needsOnly("file") ? `file-deleted ${run.rollout}` : undefined;

@@ -1,4 +1,5 @@
 import type { RunView } from "../api/fleet.ts";
+import { decisiveReason } from "../texts/verdict.ts";
 
 /**
  * A site's reason arrives in an event after the report that pauses the run. Whoever tells people of
@@ -6,6 +7,7 @@ import type { RunView } from "../api/fleet.ts";
  */
 export const REASON_WAIT_MS = 30_000;
 
-export function lacksReason({ because, reasons }: Pick<RunView, "because" | "reasons">): boolean {
-  return because.kind === "paused" && "failed" in because.why && reasons.length === 0;
+export function lacksReason(run: Pick<RunView, "heldBy" | "reasons">): boolean {
+  const failure = decisiveReason(run, "failures", "cannot-pass", "stayed-broken", "harmed", "not-ready");
+  return failure !== undefined && run.reasons.length === 0;
 }

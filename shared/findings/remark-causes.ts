@@ -222,6 +222,15 @@ export const REMARK_CAUSES = {
       `${sites} ${either("waits", "wait")} to update ${first.bundle}, because a node is cordoned or tainted`,
     next: () => "The update starts by itself when the node accepts Pods again.",
   }),
+  "agent-too-old": siteRow<{ agent: string; needed: string }>({
+    severity: "warning",
+    label: "agent must be upgraded",
+    what: ({ facts }) => `its agent ${facts.agent} must be upgraded to ${facts.needed} or newer`,
+    title: ({ sites }) => `The agent is too old for this hub at ${sites}`,
+    differsBySite: true,
+    next: () =>
+      "Such a site keeps running, but may refuse its assignments. Roll out a new version of the bundle `agent`. If the site does not take it, run `skerry-agent install` there.",
+  }),
   "settings-given-up": siteRow({
     severity: "warning",
     label: "network problem",

@@ -2,7 +2,7 @@ import type { SiteOutcome } from "../documents/rollout.ts";
 import type { ErrorCode } from "../errors.ts";
 
 /** Explains each error code. These texts are shown if a site has sent a code without a message. */
-export const CODE_TEXT: Readonly<Record<ErrorCode, string>> = {
+const CODE_TEXT: Readonly<Record<ErrorCode, string>> = {
   "too-large": "a file or a message is too large",
   malformed: "a file is damaged, or has the wrong format",
   schema: "a key is missing, unknown or invalid",
@@ -42,6 +42,11 @@ export const CODE_TEXT: Readonly<Record<ErrorCode, string>> = {
   internal: "the program has a bug",
 };
 
+/** A code of a later release stands for itself. */
+export function codeText(code: ErrorCode): string {
+  return Object.hasOwn(CODE_TEXT, code) ? CODE_TEXT[code] : code;
+}
+
 interface SiteResult {
   outcome: SiteOutcome;
   code: ErrorCode | null;
@@ -55,7 +60,7 @@ export function hasNotStarted({ outcome, code }: SiteResult): boolean {
 /** Explains the code of a site in a run, or returns null if the site has no code. */
 export function resultText(result: SiteResult): string | null {
   if (hasNotStarted(result)) return "the update did not start in time";
-  return result.code === null ? null : CODE_TEXT[result.code];
+  return result.code === null ? null : codeText(result.code);
 }
 
 export const UNAPPROVED_TEXT = "its takeover may change values or restart Pods, and needs an approval";

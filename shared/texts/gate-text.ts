@@ -14,7 +14,7 @@ const STEPS = { opening: "is being updated", soaking: "soaks", gating: "waits at
 
 /** Continues the name of the run's phase, as in `rolling: wave canary soaks`. */
 export function stepText({ step, wave }: Pick<RunView, "step" | "wave">): string {
-  return step === null ? "" : `: wave ${wave} ${STEPS[step]}`;
+  return step === null ? "" : `: wave ${wave} ${STEPS[step] ?? step}`;
 }
 
 export function nextWave({ waves }: Pick<RunView, "waves">, name: string | null): string | null {

@@ -91,7 +91,7 @@ export const PHASE: Readonly<Record<RunView["phase"], Label>> = {
 };
 
 /** A pause by a person is not a failure, so it does not get the colour of a failure. */
-export function phaseLabel(run: Pick<RunView, "phase" | "because" | "verdict">): Label {
+export function phaseLabel(run: Pick<RunView, "phase" | "verdict">): Label {
   return run.phase === "paused" && !hasFailed(run) ? { ...PHASE.paused, tone: "away" } : PHASE[run.phase];
 }
 
@@ -101,7 +101,7 @@ export function resultLabel({ phase, result }: Pick<RunSummary, "phase" | "resul
 }
 
 /** Whether the run has failed, and still waits for a person to decide what happens next. */
-export function hasFailed(run: Pick<RunView, "because" | "verdict">): boolean {
+export function hasFailed(run: Pick<RunView, "phase" | "verdict">): boolean {
   const verdict = verdictOf(run);
   return verdict.hasFailed && verdict.needsPerson;
 }

@@ -13,7 +13,7 @@ const TRANSPORT: Readonly<Record<NetworkView["transport"], string>> = {
 /** Says how the site is connected, or how it was connected last. */
 export function networkRows({ network, networkSettings, proxy: issuer }: SiteView): [title: string, text: string][] {
   const rows = {
-    transport: network && TRANSPORT[network.transport],
+    transport: network && (TRANSPORT[network.transport] ?? network.transport),
     proxy: network && proxyText(network),
     "TLS inspected by": issuer,
     "keep-alive": network && keepaliveText(network.keepalive),
@@ -35,7 +35,7 @@ const SETTINGS: Readonly<Record<SettingsView["state"], string>> = {
 };
 
 export function settingsText({ state, text }: SettingsView): string {
-  return `${SETTINGS[state]} ${text}`;
+  return `${SETTINGS[state] ?? `${state}:`} ${text}`;
 }
 
 function keepaliveText({ seconds, reason, wantedSeconds }: NetworkView["keepalive"]): string {

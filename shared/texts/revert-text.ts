@@ -28,7 +28,10 @@ export function revertHeadline({ bundle, to, versions, runs }: BundleRevertView)
 export function groupText(group: Group): string {
   const { sites, from, to, later, waitsFor, olderValues, refusal, limit } = group;
   const move = from === to ? `stay on ${to}` : `roll back from ${from} to ${to}`;
-  const [who, wait] = [sitesText(sites), waitsFor === undefined ? "" : ` ${WAITS[waitsFor]}`];
+  const [who, wait] = [
+    sitesText(sites),
+    waitsFor === undefined ? "" : ` ${WAITS[waitsFor] ?? `after a wait (${waitsFor})`}`,
+  ];
   const why = refusal === undefined ? `the newer ones came with ${from}` : `${to} refuses the newer ones: ${refusal}`;
   return [
     `${who} will ${move}${wait}${later === undefined ? "" : `, and later update to ${later}`}.`,

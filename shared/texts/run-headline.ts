@@ -13,13 +13,12 @@ const MAX_NAMES = 3;
  * for an archived run.
  */
 export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
-  const { bundle, unhealthy, removes } = run;
+  const { bundle, unhealthy, removes, byDrive } = run;
   if (unhealthy === undefined) return null;
   const own = unhealthy.find((each) => each.bundle === bundle);
   const isElsewhere = own !== undefined && !isReverted(run) && hasNotReached(run, own);
   const remark = isElsewhere ? ", which this run has not reached" : "";
   const trouble = own && `${bundle} is unhealthy at ${listFirst(own.first, MAX_NAMES, own.sites)}${remark}`;
-  const byDrive = "byDrive" in run.because ? run.because.byDrive : undefined;
   const { done, failed, all } = byDrive ? { done: byDrive.updated, failed: 0, all: byDrive.of } : runCounts(run);
   const progress = removes
     ? `${bundle} is removed from ${sitesOf(done, all)}`
@@ -47,8 +46,8 @@ function hasNotReached({ waves, crashes }: RunView, unhealthy: { sites: number; 
   return unhealthy.sites === unhealthy.first.length || isWell;
 }
 
-function isReverted({ because }: RunView): boolean {
-  return because.kind === "reverting" || because.kind === "reverted";
+function isReverted({ rollback }: RunView): boolean {
+  return rollback !== undefined;
 }
 
 /**

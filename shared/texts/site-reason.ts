@@ -2,7 +2,7 @@ import type { BundleView, SiteView } from "../api/fleet.ts";
 import { type SiteOutcome } from "../documents/rollout.ts";
 import { isHealthy } from "../messages/report.ts";
 import { describeSuspensions, suspensionsOf } from "../messages/suspension.ts";
-import { CODE_TEXT } from "./code-text.ts";
+import { codeText } from "./code-text.ts";
 import { hasWantedFailed, targetName } from "./labels.ts";
 
 /**
@@ -152,7 +152,7 @@ function failedWith(version: string, cause: string | null): string {
 }
 
 function causeOf({ code, words }: BundleView["refused"][number]): string {
-  return words ?? CODE_TEXT[code];
+  return words ?? codeText(code);
 }
 
 function nameOf({ version, digest, removes }: Pick<BundleView, "version" | "digest" | "removes">): string {

@@ -5,7 +5,7 @@ import { type FleetVerb, isVerbAllowed, type Verb } from "../run-verbs.ts";
 import { command } from "./behind-reasons.ts";
 import { nextWave } from "./gate-text.ts";
 import { FAILED_OUTCOMES, formatCount } from "./labels.ts";
-import { blockersOf } from "./verdict.ts";
+import { blockersOf, decisiveReason } from "./verdict.ts";
 
 /** This message is shown if the hub has already received the same request. */
 export const REPEATED_REQUEST =
@@ -170,6 +170,6 @@ export function verbEffect(run: RunView, verb: Verb): string {
 }
 
 /** A wave that waits comes first, so that nobody has to approve a takeover to get past it. */
-export function takeoversToApprove({ because, unapproved = [] }: RunView): readonly string[] {
-  return because.kind === "approval" && !because.takeovers ? [] : unapproved;
+export function takeoversToApprove(run: RunView): readonly string[] {
+  return decisiveReason(run, "approval") ? [] : (run.unapproved ?? []);
 }

@@ -71,7 +71,7 @@ test("the printed plan is the one that the hub makes", async () => {
   await world.start();
   try {
     await world.pass(3);
-    const before = exportFleet(world.hub.read(), true);
+    const before = exportFleet(world.hub.read());
     world.deploy(FILE);
     await world.pass(6);
     const args = await planArguments(before);
@@ -90,13 +90,12 @@ test("the plan passes over a site at which the bundle is unhealthy, and says so"
     siteOf(id, { objects: { total: 2, healthy: id === "s-2" ? 1 : 2, drifted: 0 } }),
   );
   const file = "kind: Rollout/v1\nbundle: pos\nversion: 1.9.0\nsites: {}\nwaves: [{ name: canary, take: 2 }]\n";
-  const { out } = await skerry(...(await planArguments(exportFleet(snapshotOf({ members }), true, true), file)));
+  const { out } = await skerry(...(await planArguments(exportFleet(snapshotOf({ members })), file)));
   expect(out.slice(-2)).toEqual([
     "wave rest (sites: 1, in no wave of the file): s-2",
     "s-2 is left to a later wave, because it is silent, or pos is unhealthy there",
   ]);
   // Released versions of `skerry` refuse an export with fields that they do not know.
-  expect(JSON.stringify(exportFleet(snapshotOf({ members }), true))).not.toMatch(/"state"|"objects"/);
 });
 
 test("the plan begins with the sites of an unfinished version, as the next run then does", async () => {
@@ -260,8 +259,7 @@ test("the plan of a removal names no version", async () => {
   await world.start();
   await world.pass(3);
   const file = "kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\n";
-  const { out } = await skerry(...(await planArguments(exportFleet(world.hub.read(), true, true, true), file)));
+  const { out } = await skerry(...(await planArguments(exportFleet(world.hub.read()), file)));
   expect(out[0]).toMatch(/^the removal of pos: sites: /);
   expect(out.join("\n")).not.toContain("1.0.0");
-  expect(JSON.stringify(exportFleet(world.hub.read(), true, true))).not.toContain('"removes"');
 });

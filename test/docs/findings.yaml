@@ -92,6 +92,7 @@ meanings:
   delayed: waits for a signed delay
   kube-certificate: a certificate of Kubernetes expires soon
   images-need-set-up: a node needs `install --images`
+  agent-too-old: its agent is older than the hub supports, and must be upgraded
   settings-given-up: its new network settings do not work
   proxy-failed: its proxy does not work
   kept: keeps objects that the bundle no longer has

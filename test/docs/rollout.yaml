@@ -95,7 +95,7 @@ keys:
     With `true`, the rollout keeps its sites even if a run of another rollout begins later. `skerry bundle remove
     --selector` writes it.
   waves: >-
-    With `auto`, the hub [plans the waves](rollout-rules.md#the-plan). `[]` updates all sites at once.
+    With `auto`, the hub [plans the waves](rollout-rules.md#planned-waves). `[]` updates all sites at once.
   waves[].name: The name of the wave, unique in the file.
   waves[].sites: Only sites with these labels.
   waves[].take: >-

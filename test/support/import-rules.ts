@@ -21,14 +21,14 @@ export const WHY = {
   "cli-without-hub": "skerry talks to a hub of any release, so it knows only the API; common code is in shared/",
   "agent-is-light": "these modules of shared/ are about the whole fleet, and an agent knows only its site",
   "public-files": "a module can change the files that modules.yaml does not list without a look at other modules",
-  "convert-at-the-edge": "old formats are converted where they enter or leave, so decisions know only today's",
   "shared-alone": "shared/ is used by both programs and depends on neither",
   "browser-safe": "the web page bundles these files of shared/",
   layers: "a module imports only modules before it, so that it can be read without the later ones",
   "adapters-at-the-edge": "only the wiring chooses adapters, so that tests can replace them",
   "pure-is-pure": "a decision without clock, randomness and I/O can be replayed and simulated",
   "ui-is-light": "the page runs in a browser and uses only the API contract, the findings and the texts",
-  "releases-in-one-place": "code asks shared/features.ts what a peer can do, and only converters name a release",
+  "releases-in-one-place":
+    "no code exists for an old program: only migrations and the table for minAgent name a release",
   "no-default-exports": "a thing has one name everywhere",
   "no-barrels": "an import says where a thing lives",
   "no-cycles": "files in a cycle cannot be read one after the other",
@@ -60,17 +60,6 @@ const FLEET_MODULES = LAYERS.shared?.slice(LAYERS.shared.indexOf("audit")) ?? []
 /** The folders of `hub/rollout` are layers too. The files directly in it come last. */
 const ROLLOUT_LAYERS = "model status facts desired progress requests gates retention".split(" ");
 
-/**
- * Each converter in `hub/old-releases` follows the rules of the folder whose data it converts: it
- * has the same layer, and is pure if that folder is pure.
- */
-const CONVERTS_FOR: Readonly<Record<string, string>> = {
-  "old-agents.ts": "hub/fleet",
-};
-
-/** Messages of sites enter the hub here. */
-const USES_CONVERTERS = /^hub\/(?:old-releases\/|fleet\/apply-message\.ts)/;
-
 /** Adapters of the ports: database, API server, broker, Git. */
 const ADAPTER =
   /^(?:agent\/store\/(?!(?:store|outbox-limit|delete-old-versions)\.ts)|agent\/kube\/(?:connect|rest)|agent\/identity\/kube-backup|agent\/hub-link\/(?:mqtt|reconnect)|hub\/store\/(?!migrations\/|(?:store|roster|notice|alert-state)\.ts)|hub\/broker\/(?!bus\.ts)|shared\/source\/(?:git|directory|http-mirror|mirror(?!-layout|-files)))/;
@@ -85,9 +74,9 @@ const BROWSER_SAFE = /^shared\/(?:[^/]+\.ts$|documents\/|messages\/|kubernetes\/
 const PURE =
   /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/failover\/lease-rules\.ts|agent\/checks\/[a-z]+-result\.ts|agent\/reconcile\/(?:progress|bundle-view|evaluate|transition|check-health)\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|loop|store|downloader)|download-image|serve-images|site-mirror|registry-(?:probe|layers)|disk-meter|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|cron-runs|read-cause|read-volume-error|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|crashes|preview)\/|hub\/audit\/|hub\/people\/(?:limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|shared\/(?:audit|grants|api|texts|findings|repository|waves)\/|hub\/views\/(?:limited\/(?!limited-hub\.ts)|findings\/|dependencies\/dependency-states|fleet\/fleet-view|sites\/(?:site-view|connection\.ts)|bundles\/delivery|runs\/run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|finding|delivery|crash)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
 
-/** These files convert for old releases, or have a table or a format with their numbers. */
+/** These files migrate the data of old releases, or have a table or a format with their numbers. */
 const NAMES_RELEASES =
-  /^(?:shared\/(?:features|version|api\/releases|messages\/compression-dictionary)\.ts|agent\/hub-link\/for-hub\.ts|hub\/store\/(?:migrations\/|store\.ts)|hub\/old-releases\/)/;
+  /^(?:shared\/(?:features|version|api\/releases|messages\/compression-dictionary)\.ts|hub\/store\/(?:migrations\/|store\.ts))/;
 
 const IMPURE: readonly (readonly [RegExp, string])[] = [
   [/\basync\b|\bawait\b/, "async"],
@@ -104,13 +93,12 @@ export function breaches(sources: readonly Source[]): Breach[] {
   return [...sources.flatMap((source) => breachesOf(source, graph.get(source.path) ?? [])), ...cycles(graph)];
 }
 
-function breachesOf({ path: file, text }: Source, imports: readonly string[]): Breach[] {
+function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[] {
   const found: Breach[] = [];
-  const say = (rule: Breach["rule"], words: string) => found.push({ path: file, rule, words });
-  const path = pathForRules(file);
+  const say = (rule: Breach["rule"], words: string) => found.push({ path, rule, words });
   const { program, module } = placeOf(path);
   const layers = LAYERS[program] ?? [];
-  for (const to of imports.map(pathForRules)) {
+  for (const to of imports) {
     if (to.startsWith("node:")) {
       if (BROWSER_SAFE.test(path)) say("browser-safe", "Node");
       continue;
@@ -134,8 +122,7 @@ function breachesOf({ path: file, text }: Source, imports: readonly string[]): B
     }
   }
   for (const to of imports) {
-    if (isConverter(to) && !USES_CONVERTERS.test(file)) say("convert-at-the-edge", to);
-    if (entersModule(file, to) && !PUBLIC_FILES.has(to)) say("public-files", to);
+    if (entersModule(path, to) && !PUBLIC_FILES.has(to)) say("public-files", to);
   }
   const isTopFile = program === "shared" || /\/(?:start|main|config)\.ts$/.test(path);
   if (module === "" ? !isTopFile : !layers.includes(module)) say("layers", "in no module of LAYERS");
@@ -144,7 +131,7 @@ function breachesOf({ path: file, text }: Source, imports: readonly string[]): B
     for (const [pattern, words] of IMPURE) if (pattern.test(code)) say("pure-is-pure", words);
   }
   const [release] = /"0\.[1-9]\d*\.\d+"/.exec(withoutComments(text)) ?? [];
-  if (release !== undefined && !NAMES_RELEASES.test(file)) say("releases-in-one-place", release);
+  if (release !== undefined && !NAMES_RELEASES.test(path)) say("releases-in-one-place", release);
   if (/^export default\b/m.test(text)) say("no-default-exports", "export default");
   if (/^export (?:\*|\{[^}]*\}) from\b/m.test(text)) say("no-barrels", "re-export");
   return found;
@@ -159,17 +146,7 @@ export function unusedPublicFiles(sources: readonly Source[]): string[] {
 function entersModule(file: string, to: string): boolean {
   const [folder] = /^[^/:]+\/[^/]+\//.exec(to) ?? [];
   if (folderOf(file) === folderOf(to)) return false;
-  return folder !== undefined && !isConverter(to) && !pathForRules(file).startsWith(folder);
-}
-
-function isConverter(path: string): boolean {
-  return path.startsWith("hub/old-releases/");
-}
-
-function pathForRules(path: string): string {
-  // The last step of a migration asks the engine which sites it would move.
-  if (path.startsWith("hub/store/migrations/first-start/")) return path.replace("store/migrations", "engine");
-  return path.replace(/^hub\/old-releases(?=\/([^/]+))/, (folder, name: string) => CONVERTS_FOR[name] ?? folder);
+  return folder !== undefined && !file.startsWith(folder);
 }
 
 /** The module is empty for a file directly in the folder of its program, unless it is listed. */

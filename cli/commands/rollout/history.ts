@@ -92,7 +92,7 @@ function runRows(run: Run & { actions: Action[] }, now: number): Cell[][] {
   };
   return [
     [
-      toned(id, PHASE[phase].tone),
+      toned(id, PHASE[phase]?.tone ?? "unknown"),
       `${runVersion(run)}, ${state} since ${formatTime(since, now)}, ${counts.succeeded ?? 0} of ${sites} sites`,
     ],
     ...(phase === "superseded" || phase === "completed" ? [] : [["", words]]),

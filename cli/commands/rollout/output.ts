@@ -43,7 +43,7 @@ function titleOf({ id, bundle, version, removes }: RunView): string {
 function whatHappened(run: RunView): string {
   const { words } = run;
   // It matters more that a run was reverted than that a newer run has followed it.
-  const phase = run.phase === "superseded" && words.startsWith("Reverted") ? "reverted" : run.phase;
+  const phase = run.wasReverted ? "reverted" : run.phase;
   const beginsWithPhase = words.toLowerCase().startsWith(phase);
   return `${titleOf(run)} ${beginsWithPhase ? phase + words.slice(phase.length) : `${phase}: ${words}`}`;
 }

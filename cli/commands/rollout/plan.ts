@@ -134,7 +134,7 @@ async function readExport(path: string): Promise<FleetExport> {
     throw new AppError("malformed", "the export is not JSON", {
       where: basename(path),
       cause,
-      fix: "save it again: `curl -o export.json 'http://HUB/api/v1/fleet/export?with=scope&health=true&timing=true&steps=true&choice=true'`",
+      fix: "save it again: `curl -o export.json http://HUB/api/v1/fleet/export`",
     });
   }
   return validate(fleetExport, value, basename(path));

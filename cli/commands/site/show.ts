@@ -171,14 +171,14 @@ function objectRows({ bundles }: SiteObjectList, site: Site): Cell[][] {
 function objectRow(object: KubeObject, crash: Crash | undefined): Cell[] {
   const { kind, namespace, name, health, reason, drift } = object;
   const text = [health, reason, drift].filter((part) => part !== null).join(": ");
-  const tone = crashingLabel(object, crash)?.tone ?? (drift === null ? OBJECT_TONES[health] : "warn");
+  const tone = crashingLabel(object, crash)?.tone ?? (drift === null ? (OBJECT_TONES[health] ?? "warn") : "warn");
   return [`  ${kind} ${namespace === "" ? name : `${namespace}/${name}`}`, { text, tone }];
 }
 
 function podRows({ pods, morePods }: KubeObject): Cell[][] {
   const rows = pods.slice(0, SHOWN_PODS).map((pod): Cell[] => {
     const text = pod.reason === null ? podText(pod) : `${podText(pod)}: ${pod.reason}`;
-    return [`    Pod ${pod.name}`, { text, tone: OBJECT_TONES[pod.health] }];
+    return [`    Pod ${pod.name}`, { text, tone: OBJECT_TONES[pod.health] ?? "warn" }];
   });
   return [...rows, ...moreRow("    ", pods.length + morePods - SHOWN_PODS)];
 }
@@ -230,7 +230,7 @@ function siteRows(site: Site, now: number): Cell[][] {
     ["labels", labelsOf(site) || "none"],
     [
       "connection",
-      `${CONNECTION[connection]}${lastHeard === null ? "" : `, last heard ${formatTime(lastHeard, now)}`}`,
+      `${CONNECTION[connection] ?? connection}${lastHeard === null ? "" : `, last heard ${formatTime(lastHeard, now)}`}`,
     ],
     ...networkRows(site),
     ...ownerRows(site, now),
@@ -286,7 +286,7 @@ function bundleRows(bundle: Bundle, now: number): Cell[][] {
 /** The state and its time are those of the running version, so they stand before the wanted one. */
 function versionText(bundle: Bundle, now: number): string {
   const { state, since, wanted, digest } = bundle;
-  const running = `${bundleText({ ...bundle, wanted: null })}, ${STATE[state]}${since === null ? "" : ` since ${formatTime(since, now)}`}`;
+  const running = `${bundleText({ ...bundle, wanted: null })}, ${STATE[state] ?? state}${since === null ? "" : ` since ${formatTime(since, now)}`}`;
   return wanted === null || wanted.digest === digest
     ? running
     : `${running}; should ${wanted.removes ? "be removed" : `run ${versionName(wanted)}`}`;

@@ -7,10 +7,10 @@ import type { ReleasePlan } from "../plan-release.ts";
 export async function pauseWarnings(context: CliContext, { version, outdated }: ReleasePlan): Promise<string[]> {
   const names = outdated.flatMap(({ name, deployed }) => (deployed === null ? [] : name));
   const paused = names.length > 0 && (await askHub(context, (hub) => hub.rollouts({ phase: "paused", last: 1 })));
-  return (paused ? paused.runs : []).flatMap(({ rollout, id, because, keepsPause }) => {
+  return (paused ? paused.runs : []).flatMap(({ rollout, id, heldBy, keepsPause }) => {
     if (!names.includes(rollout) || keepsPause !== true) return [];
-    const why = because.kind === "paused" && because.why.kind === "person" ? because.why : null;
-    const pause = why === null ? `A person has paused ${id}` : `${why.who} has paused ${id} (${why.reason})`;
+    const { who, reason } = heldBy?.find((each) => each.reason === "person")?.figures ?? {};
+    const pause = who === undefined ? `A person has paused ${id}` : `${who} has paused ${id} (${reason})`;
     return `${pause}. This release ends that pause, and ${version} starts in the first wave. To pause it too, run ${command(`rollout pause ${rollout}`)} afterwards`;
   });
 }

@@ -1,6 +1,6 @@
 /** This part of the table of reasons has those for which a gate pauses a run. */
+
 import type { SentenceView, SiteSample } from "../../../shared/api/run-status.ts";
-import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
 import { describeLoss, keyOfLoss, MAX_LOSSES } from "../../../shared/messages/losses.ts";
 import { hasNotStarted, resultText } from "../../../shared/texts/code-text.ts";
 import { sitesOf } from "../../../shared/texts/site-health.ts";
@@ -9,6 +9,7 @@ import { allOf, idsOf, type Reason, type ReasonKind } from "../model/reason.ts";
 import { type Run, withTroubleAccepted } from "../model/run.ts";
 import { FAILURES, isFailure, NEVER_COUNTED } from "../model/site-progress.ts";
 import { command, leastNeeded, type OwnView, type PauseRow, type Rows } from "./reason-row.ts";
+import { allowsNoRollback } from "./revert-facts.ts";
 import { aboutSites } from "./sentences.ts";
 import { describeBaseline, describeTrouble, limitTrouble, stepPastSites, stepPastTrouble } from "./trouble-texts.ts";
 
@@ -30,11 +31,9 @@ const FAILED_WAVE = {
   },
 } satisfies Partial<PauseRow<"failures" | "cannot-pass">>;
 
-/** A site that has passed an irreversible phase cannot go below a floor at the version itself. */
 function fixOrRevert(run: Run): string {
-  const { noReturn, floor, pair, version } = run.target;
-  return noReturn && compareVersionOrder(floor, pair) === 0
-    ? `Release a fix, because the bundle allows no rollback from ${version}`
+  return allowsNoRollback(run.target)
+    ? `Release a fix, because the bundle allows no rollback from ${run.target.version}`
     : `Release a fix, or run ${command("revert", run)}`;
 }
 

@@ -1,3 +1,4 @@
+import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
 import type { RevertFacts } from "../../../shared/texts/revert-advice.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { isAboutRecords, isRollbackRun, keepsVersions } from "../model/purpose.ts";
@@ -14,4 +15,9 @@ export function revertFactsOf(run: AnyRun): RevertFacts {
     ...(target.removes && { removes: true }),
     ...(revertsTo !== undefined && { revertsTo }),
   };
+}
+
+/** A site that has passed an irreversible phase cannot go below a floor at the version itself. */
+export function allowsNoRollback({ noReturn, floor, pair }: AnyRun["target"]): boolean {
+  return noReturn === true && compareVersionOrder(floor, pair) === 0;
 }

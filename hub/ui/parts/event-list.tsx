@@ -1,7 +1,7 @@
 import type { EventView } from "../../../shared/api/fleet.ts";
 import { bundleHref } from "../../../shared/findings/status/links.ts";
 import type { EventKind } from "../../../shared/messages/event.ts";
-import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
+import { codeText } from "../../../shared/texts/code-text.ts";
 import { eventText, type IconName, STATE, type Tone } from "../../../shared/texts/labels.ts";
 import { TimeAgo } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
@@ -57,7 +57,7 @@ function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
   const kind = event.kind;
   const [tone, icon] = EVENT_STYLE[kind];
   const version = event.removes ? "" : (event.version ?? event.digest?.slice(0, 8) ?? "");
-  const text = eventText(event) ?? (event.code && CODE_TEXT[event.code]);
+  const text = eventText(event) ?? (event.code && codeText(event.code));
   return (
     <li>
       <span class="event-when">

@@ -1,5 +1,5 @@
 import type { PreviewView, RunView } from "../../../shared/api/fleet.ts";
-import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
+import { codeText } from "../../../shared/texts/code-text.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
@@ -26,7 +26,7 @@ function Row({ run, row }: { run: RunView; row: PreviewView["rows"][number] }) {
   const summary = (
     <span>
       <b>{formatCount(sites, "site")}</b>{" "}
-      {code === null ? "ready" : <span class="preview-code">not ready: {CODE_TEXT[code]}</span>}{" "}
+      {code === null ? "ready" : <span class="preview-code">not ready: {codeText(code)}</span>}{" "}
       <span class="quiet">
         {first.map(siteName).join(", ")}
         {sites > first.length && " ..."}

@@ -1,6 +1,6 @@
 import type { SiteDetails } from "../../../shared/api/site.ts";
 import { changeDetails, changeText } from "../../../shared/texts/change-text.ts";
-import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
+import { codeText } from "../../../shared/texts/code-text.ts";
 import { formatDuration, versionName } from "../../../shared/texts/labels.ts";
 import { Time, TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
@@ -90,7 +90,7 @@ export function LastFailure({ failure, isPast, isQuoted }: FailureProps) {
     <div class={isPast ? "last-failure past" : "last-failure"}>
       <p>
         Last failure <TimeAgo at={at} />: {digest !== null && <b>{versionName(failure)}</b>}{" "}
-        {message === null && code !== null && CODE_TEXT[code]} {object !== null && <code>{object}</code>}
+        {message === null && code !== null && codeText(code)} {object !== null && <code>{object}</code>}
       </p>
       {message !== null && !isQuoted && <blockquote>{message}</blockquote>}
     </div>

@@ -2,6 +2,7 @@ import { signal } from "@preact/signals";
 import type { RunView } from "../../../shared/api/fleet.ts";
 import type { MeView } from "../../../shared/api/verb.ts";
 import type { Verb } from "../../../shared/run-verbs.ts";
+import { excludedApprover } from "../../../shared/texts/verdict.ts";
 import { isPermitted, type Permission } from "../../../shared/user-roles.ts";
 import { askHub } from "./hub-answer.ts";
 
@@ -20,8 +21,8 @@ export function mayUse(verb: Permission): boolean {
 }
 
 /** The person who started a run cannot approve it. */
-export function mayUseOnRun({ because }: RunView, verb: Verb): boolean {
-  const isOwn = because.kind === "approval" && because.notBy !== null && because.notBy === me.value?.name;
+export function mayUseOnRun(run: RunView, verb: Verb): boolean {
+  const isOwn = me.value !== null && excludedApprover(run) === me.value.name;
   return mayUse(verb) && !(verb === "approve" && isOwn);
 }
 

@@ -41,7 +41,7 @@ export function hubFindings(snapshot: Snapshot, rollouts: readonly RolloutView[]
         id: run.id,
         rollout: run.rollout,
         bundle: run.target.bundle,
-        because: status,
+        status,
         cause: late === undefined ? findingOfRun(seen, snapshot) : ("run-late" as const),
         blockers: [...blockers],
         since: formatTimestamp(late ?? (first?.kind === "suspect" ? first.since : phaseSince(run))),

@@ -2,6 +2,7 @@
 
 import { delegationFor } from "../../../shared/documents/root.ts";
 import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { isAgentTooOld, OLDEST_AGENT } from "../../../shared/features.ts";
 import type { Finding } from "../../../shared/findings/causes.ts";
 import { HIGH_LOAD } from "../../../shared/messages/facts.ts";
 import { describeLoss } from "../../../shared/messages/losses.ts";
@@ -17,6 +18,7 @@ import { offlineSince } from "./state-detectors.ts";
 
 export const REMARK_DETECTORS: readonly Detector[] = [
   barred,
+  tooOldAgent,
   fullDisk,
   highLoad,
   wrongClock,
@@ -49,6 +51,12 @@ const LONG_OFFLINE_MS = 7 * DAY_MS;
 
 function barred({ member }: SiteFacts): readonly Finding[] {
   return member.barred === undefined ? NOTHING : [{ cause: "barred", words: member.barred }];
+}
+
+function tooOldAgent({ member: { site } }: SiteFacts): readonly Finding[] {
+  const { agent } = site;
+  if (agent === null || !isAgentTooOld(agent)) return NOTHING;
+  return [{ cause: "agent-too-old", facts: { agent, needed: OLDEST_AGENT } }];
 }
 
 function fullDisk({ member }: SiteFacts): readonly Finding[] {
@@ -141,7 +149,7 @@ function withheldUpdates({ member }: SiteFacts): readonly Finding[] {
 function flaggedVersions({ notable, context: { root } }: SiteFacts): readonly Finding[] {
   return notable.flatMap(({ bundle, flags = [] }) =>
     flags
-      .filter((flag) => flag !== "no-return")
+      .filter((flag) => flag === "key-left" || flag === "epoch")
       .map((flag): Finding => {
         const epoch = (root && delegationFor(root, bundle)?.epoch) ?? null;
         return { cause: "flagged", bundle, facts: { flag, epoch } };

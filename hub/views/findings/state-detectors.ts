@@ -1,10 +1,11 @@
 /** These detectors find what keeps a site from being healthy. */
+
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { type Finding } from "../../../shared/findings/causes.ts";
 import { groupOf } from "../../../shared/findings/state-groups.ts";
 import { describeBlocked, runningProblem } from "../../../shared/messages/blocked.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
+import { codeText } from "../../../shared/texts/code-text.ts";
 import { isMoving } from "../../../shared/texts/site-health.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
@@ -67,9 +68,9 @@ function twoMachines({ member: { site } }: SiteFacts): readonly Finding[] {
 
 function agentProblem({ member, connection }: SiteFacts): readonly Finding[] {
   const problem = member.site.report?.body.problem;
-  return problem === undefined || (connection === "offline" && !member.site.report?.imported)
-    ? NOTHING
-    : [{ cause: problem.kind, words: problem.message }];
+  if (problem === undefined || (connection === "offline" && !member.site.report?.imported)) return NOTHING;
+  // A kind that this hub does not know could have the name of another cause.
+  return [{ cause: problem.kind === "storage" ? "storage" : "cycle", words: problem.message }];
 }
 
 function noRollback({ member, context }: SiteFacts): readonly Finding[] {
@@ -116,7 +117,7 @@ function failure({ bundle, digest }: FailedVersion, { member, context }: SiteFac
     withEarlierTrouble(member, bundle, digest, context) ??
     (hasRolledBack ? undefined : whyNotStarted(member, bundle)) ??
     lastRefusal?.words ??
-    (known && CODE_TEXT[known]);
+    (known && codeText(known));
   const runsNothing = !member.site.report?.body.items.length && Object.keys(member.assigned).length > 0;
   const running = item && releaseOf(item.digest, context);
   const facts = {
@@ -289,7 +290,7 @@ function otherRefusals({ member, context, found }: SiteFacts): readonly Finding[
       (each) => each.bundle === bundle && each.facts && "code" in each.facts && each.facts.version === release.version,
     );
     if (isFailure || isForOtherSites(member, refused)) return [];
-    const words = siteExplanation(member, bundle, digest) ?? CODE_TEXT[code];
+    const words = siteExplanation(member, bundle, digest) ?? codeText(code);
     return [{ cause: "would-refuse", bundle, words, facts: { ...release, code } }];
   });
 }

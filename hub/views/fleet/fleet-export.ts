@@ -10,13 +10,7 @@ import { completions, healthySince } from "../runs/run-forecast.ts";
 import { allRuns, type Snapshot } from "../snapshot.ts";
 import { fleetPauseView } from "./fleet-pause.ts";
 
-export function exportFleet(
-  snapshot: Snapshot,
-  hasScope = false,
-  hasHealth = false,
-  hasTiming = false,
-  onlyBundle?: string,
-): FleetExport {
+export function exportFleet(snapshot: Snapshot, onlyBundle?: string): FleetExport {
   const { fleet, now, members, runs, archive, bundles } = snapshot;
   const versions = new Map<string, FleetExport["versions"][number]>();
   for (const run of allRuns({ runs, archive })) {
@@ -27,9 +21,9 @@ export function exportFleet(
     for (const [name, found] of published) {
       if (found.kind === "refused") continue;
       const { digest, pair, floor, variables, scope, publication } = found;
-      const newer = { createdAt: publication.createdAt, ...(found.removes && { removes: true as const }) };
-      const asked = { ...(hasScope && { scope }), ...(hasTiming && newer) };
-      versions.set(digest, { bundle, version: name, digest, pair, floor, variables, ...asked });
+      const { createdAt } = publication;
+      const exported = { bundle, version: name, digest, pair, floor, variables, scope, createdAt };
+      versions.set(digest, found.removes ? { ...exported, removes: true } : exported);
     }
   }
   const sites = members.map(({ id, labels, bundles, floors, sets, barred, site }) => ({
@@ -41,8 +35,8 @@ export function exportFleet(
       sets: Object.fromEntries(Object.entries(sets).map(([key, names]) => [key, [...names]])),
     }),
     ...(barred !== undefined && { barred }),
-    ...(hasTiming && (site.presence !== "online" || holdReason(site) !== null) && { isAbsent: true as const }),
-    ...(hasTiming && whoDecides(site)),
+    ...((site.presence !== "online" || holdReason(site) !== null) && { isAbsent: true as const }),
+    ...whoDecides(site),
     runs: (site.report?.body.items ?? [])
       .filter(({ bundle }) => bundle === (onlyBundle ?? bundle))
       .map(({ bundle, digest, values, marks, previous, earlier = previous, jobs, state, objects }) => ({
@@ -51,15 +45,19 @@ export function exportFleet(
         ...(marks !== undefined && { marks }),
         ...(earlier !== undefined && { previous: earlier }),
         ...(jobs !== undefined && { jobs }),
-        ...(hasHealth && { state, ...(objects !== undefined && { objects }) }),
-        ...(hasTiming && { values, healthySince: formatTimestamp(healthySince(site, bundle) ?? now) }),
+        state,
+        ...(objects !== undefined && { objects }),
+        values,
+        healthySince: formatTimestamp(healthySince(site, bundle) ?? now),
       })),
   }));
   return {
     kind: "FleetExport/v1",
     fleet,
     at: formatTimestamp(now),
-    ...(hasTiming && { timing: timingOf(snapshot) }),
+    timing: timingOf(snapshot),
+    upgrades: exportUpgrades(snapshot),
+    choice: exportChoice(snapshot),
     sites: sites.toSorted((a, b) => (a.id < b.id ? -1 : 1)),
     versions: [...versions.values()],
   };
@@ -74,7 +72,7 @@ function whoDecides({ report }: Site): Pick<FleetExport["sites"][number], "isVis
 }
 
 function timingOf(snapshot: Snapshot): NonNullable<FleetExport["timing"]> {
-  const { paused, freezes = [] } = fleetPauseView(snapshot);
+  const { paused, freezes } = fleetPauseView(snapshot);
   return {
     isPaused: snapshot.restored !== undefined || paused?.by.some(({ isFreeze }) => isFreeze !== true) === true,
     suspectsClock: snapshot.wrongClock !== undefined,
@@ -84,7 +82,7 @@ function timingOf(snapshot: Snapshot): NonNullable<FleetExport["timing"]> {
 }
 
 /** Says what speaks for or against each site as a canary, as the hub would find for a new run. */
-export function exportChoice({ members, runs, now }: Snapshot): NonNullable<FleetExport["choice"]> {
+function exportChoice({ members, runs, now }: Snapshot): NonNullable<FleetExport["choice"]> {
   const last = new Map(runs.flatMap(({ run }) => (keepsVersions(run) ? [] : [[run.rollout, run] as const])));
   const unfinished = [...last.values()].flatMap((run) =>
     run.stage.kind === "completed"
@@ -107,7 +105,7 @@ function slowEntries(member: FleetMember, now: number): { site: string; bundle?:
   return suspended.map(({ bundle }) => (bundle === undefined ? { site: member.id } : { site: member.id, bundle }));
 }
 
-export function exportUpgrades(snapshot: Snapshot): NonNullable<FleetExport["upgrades"]> {
+function exportUpgrades(snapshot: Snapshot): NonNullable<FleetExport["upgrades"]> {
   const versions = [...snapshot.bundles.values()].flatMap((published) => [...published.values()]);
   const from = versions.flatMap((each) => (each.kind === "accepted" && each.from ? [[each.digest, each.from]] : []));
   const histories = [...Map.groupBy(allRuns(snapshot), ({ target }) => target.bundle).values()].map((runs) =>

@@ -90,10 +90,6 @@ function withoutSites({ suspended: _suspended, ...view }: RunView): RunView {
   return {
     ...view,
     waves: view.waves.map((wave) => ({ ...wave, sites: [] })),
-    // A pause can list thousands of sites, and the page reads only the numbers of a gate.
-    because: JSON.parse(
-      JSON.stringify(view.because, (_key, value) => (Array.isArray(value) ? value.slice(0, MAX_LISTED) : value)),
-    ),
     left: view.left.slice(0, MAX_LISTED),
     ...(view.olderValues && { olderValues: view.olderValues.slice(0, MAX_NAMES) }),
   };

@@ -1,4 +1,5 @@
 import type { PreviewView, RunView, WaveView } from "../../../shared/api/fleet.ts";
+import type { RunStatus } from "../../../shared/api/run-status.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { suspensionsOf } from "../../../shared/messages/suspension.ts";
 import type { RevertFacts } from "../../../shared/texts/revert-advice.ts";
@@ -10,7 +11,7 @@ import { hasPause, isFinal, type Run } from "../../rollout/model/run.ts";
 import { approvalsFor } from "../../rollout/requests/approvals.ts";
 import { finalStatus, phaseSince } from "../../rollout/status/phase.ts";
 import { judgeRun } from "../../rollout/status/reasons.ts";
-import { revertFactsOf } from "../../rollout/status/revert-facts.ts";
+import { allowsNoRollback, revertFactsOf } from "../../rollout/status/revert-facts.ts";
 import { describeStatus } from "../../rollout/status/run-status.ts";
 import { failureReasons } from "../failures/failure-reasons.ts";
 import { failureTraits } from "../failures/failure-traits.ts";
@@ -53,9 +54,10 @@ function viewWith(
     step: run.phase.kind === "rolling" ? run.phase.step : null,
     waves,
     left: run.plan.left.filter(({ site }) => !run.sites.has(site)).map(({ site, why }) => ({ site, why })),
-    because: outlook.status,
+    ...fieldsOfStatus(outlook.status),
     ...(blockers && { blockers: blockers.map(({ kind }) => ({ kind })), verdict: judgeRun(snapshot) }),
     ...(run.phase.kind === "paused" && hasPause(run, "person") && { keepsPause: true }),
+    ...(allowsNoRollback(run.target) && { allowsNoRollback: true }),
     ...runSummary({ ...snapshot, ...outlook }, fleet, olderValues),
     reasons: failureReasons(run, members),
     ...(inCommon.length > 0 && { inCommon }),
@@ -76,7 +78,7 @@ export function runViewForStatus(snapshot: RunSnapshot, fleet: FleetFacts): RunV
   return {
     ...headOf(run),
     ...WITHOUT_DETAILS,
-    because: status,
+    ...fieldsOfStatus(status),
     words: describeStatus(snapshot),
     verbs: verbs.filter(({ blocker }) => blocker === null).map(({ verb }) => verb),
   };
@@ -84,19 +86,29 @@ export function runViewForStatus(snapshot: RunSnapshot, fleet: FleetFacts): RunV
 
 /** The view of an archived run has the counts of its waves, but no lists of sites. */
 export function archivedRunView(run: ArchivedRun): RunView {
-  const because = finalStatus(run);
+  const status = finalStatus(run);
   return {
     ...headOf(run),
     ...WITHOUT_DETAILS,
     waves: run.waves.map((wave, index) => ({ ...wave, state: stateOf(run, null, index, wave.counts), sites: [] })),
-    because,
-    words: because.kind === "superseded" ? describeSuperseded(run) : describeStatus({ status: because, heldBy: [] }),
+    words: status.kind === "superseded" ? describeSuperseded(run) : describeStatus({ status, heldBy: [] }),
   };
+}
+
+type FieldsOfStatus = Pick<RunView, "rollback" | "keeping" | "byDrive">;
+
+function fieldsOfStatus(status: RunStatus): FieldsOfStatus {
+  const fields: FieldsOfStatus = {};
+  if ("back" in status) fields.rollback = { back: status.back, of: status.of };
+  if ("keeping" in status) fields.keeping = status.keeping;
+  if ("byDrive" in status) fields.byDrive = status.byDrive;
+  return fields;
 }
 
 function headOf(
   run: AnyRun,
-): RevertFacts & Pick<RunView, "id" | "version" | "digest" | "values" | "startedAt" | "phase" | "since"> {
+): RevertFacts &
+  Pick<RunView, "id" | "version" | "digest" | "values" | "startedAt" | "phase" | "since" | "wasReverted"> {
   return {
     id: run.id,
     ...revertFactsOf(run),
@@ -106,6 +118,7 @@ function headOf(
     startedAt: formatTimestamp(run.startedAt),
     phase: run.phase.kind,
     since: formatTimestamp(phaseSince(run)),
+    ...(run.phase.kind === "superseded" && run.revert !== undefined && { wasReverted: true }),
   };
 }
 

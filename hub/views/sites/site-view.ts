@@ -2,7 +2,6 @@ import type { BundleView, SiteView } from "../../../shared/api/fleet.ts";
 import { delegationFor } from "../../../shared/documents/root.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Finding } from "../../../shared/findings/causes.ts";
-import { groupOfSite } from "../../../shared/findings/state-groups.ts";
 import type { UsualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { SiteConnection } from "../../broker/bus.ts";
@@ -54,7 +53,6 @@ export function siteView(member: FleetMember, context: SiteContext, usual?: Usua
     labels: member.labels,
     state,
     findings,
-    condition: groupOfSite({ state, findings }),
     connection,
     offlineSince: connection === "offline" ? formatTimestamp(offlineSince(site, context.trouble)) : null,
     lastHeard: site.heardAt === 0 ? null : formatTimestamp(site.heardAt),

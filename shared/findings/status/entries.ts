@@ -215,8 +215,8 @@ function fleetEntries(cards: readonly Card[], all: readonly StatusSite[], contex
   const kept = cards.flatMap((notice) => {
     const run = notice.cause === "reverted-in-use" && context.fleet.runs.find(({ id }) => id === notice.run);
     const warning = cards.find(({ cause, rollout }) => cause === "stable-stopped" && rollout === notice.rollout);
-    if (!run || !warning || run.because.kind !== "completed" || !run.verbs.includes("revert")) return [];
-    return { notice, warning, run, sites: run.because.keeping ?? { count: 0, first: [] } };
+    if (!run || !warning || run.phase !== "completed" || !run.verbs.includes("revert")) return [];
+    return { notice, warning, run, sites: run.keeping ?? { count: 0, first: [] } };
   });
   const merged = [...Map.groupBy(kept, ({ run }) => releaseName(run))].map(([name, group]): Entry => {
     const { notice, warning, run } = group[0] as (typeof kept)[number];

@@ -4,6 +4,7 @@ import type { FindingView } from "../../api/finding.ts";
 import type { FleetView } from "../../api/fleet.ts";
 import type { Period, Statement, StatusEntry } from "../../api/status.ts";
 import { formatDuration } from "../../texts/labels.ts";
+import { excludedApprover } from "../../texts/verdict.ts";
 import { type Card, cardOf } from "../cards.ts";
 import type { Overview, Step } from "../cause.ts";
 import { staysText } from "../site-causes.ts";
@@ -77,10 +78,10 @@ function stepOf(step: Step, { runs }: Overview): StatusEntry["steps"] {
   if (step.kind === "site") return [{ verb: step.verb, site: step.site }];
   return runs
     .filter(({ id }) => id === step.run)
-    .map(({ id, rollout, because }) => ({
+    .map((run) => ({
       verb: step.verb,
-      run: { id, rollout },
-      notBy: step.verb === "approve" && because.kind === "approval" ? (because.notBy ?? undefined) : undefined,
+      run: { id: run.id, rollout: run.rollout },
+      notBy: step.verb === "approve" ? excludedApprover(run) : undefined,
     }));
 }
 

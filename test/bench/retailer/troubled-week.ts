@@ -50,7 +50,7 @@ export async function startOtherRuns(fleet: RunningFleet, desk: Desk): Promise<v
   const allSoak = async (): Promise<boolean> => {
     await atRest(fleet);
     const { runs } = (await (await get(fleet, "/api/v1/rollouts?last=1")).json()) as RolloutList;
-    return others.every((bundle) => runs.some((run) => run.bundle === bundle && run.because.kind === "soaking"));
+    return others.every((bundle) => runs.some((run) => run.bundle === bundle && run.heldBy?.[0]?.reason === "soaking"));
   };
   await waitUntil(allSoak, "the runs of all other bundles soak", SLOWLY);
   await Promise.all(fleet.sites.filter((_, index) => index % 50 === 17).map((site) => site.disconnect()));

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { neededSteps } from "../../../cli/inspect/upgrade-steps.ts";
 import { runSkerry } from "../../../cli/program.ts";
-import { exportFleet, exportUpgrades } from "../../../hub/views/fleet/fleet-export.ts";
+import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
 import { ShopLab } from "../../hub/views/shop-lab.ts";
 import { operator } from "../daily-fleet.ts";
 import { BUNDLE_YAML } from "../fleet-fixture.ts";
@@ -81,8 +81,7 @@ test("the images of a step are in use until the last site has taken it", async (
   await lab.release("1.4.0");
   const digestOf = (run: string) => lab.run(run).run.target.digest;
   const [step, goal] = [digestOf("pos-2"), { rollout: "pos", digest: digestOf("pos-3") }];
-  const needed = () =>
-    neededSteps([goal], { ...exportFleet(lab.hub.read()), upgrades: exportUpgrades(lab.hub.read()) });
+  const needed = () => neededSteps([goal], exportFleet(lab.hub.read()));
   expect(needed()).toEqual([step]);
   await lab.reconnect("s-4");
   expect(needed()).toEqual([]);

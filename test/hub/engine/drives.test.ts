@@ -134,9 +134,9 @@ test("a rollout with only ships says how many had the version at their last visi
   await lab.disconnect("s-1");
   await importReportOf(lab, "s-1");
   await lab.release("1.1.0", { sites: { ring: "lab" } });
-  expect(lab.view("pos-2")?.because).toMatchObject({ kind: "completed", byDrive: { updated: 0, of: 1 } });
+  expect(lab.view("pos-2")).toMatchObject({ phase: "completed", byDrive: { updated: 0, of: 1 } });
   await importReportOf(lab, "s-1", { digest: lab.run("pos-2").run.target.digest.slice(0, 32) });
-  expect(lab.view("pos-2")?.because).toMatchObject({ byDrive: { updated: 1, of: 1 } });
+  expect(lab.view("pos-2")).toMatchObject({ byDrive: { updated: 1, of: 1 } });
 });
 
 test("the preview of a revert counts a ship that had the version at its last visit", () => {

@@ -25,7 +25,7 @@ const UI_PATHS = [
   "/api/ui/rollouts/BUNDLE/runs/BUNDLE-1",
 ];
 const QUERIES = [
-  "/api/v1/fleet/export?with=scope&health=true&timing=true&steps=true",
+  "/api/v1/fleet/export",
   "/api/v1/rollouts?commit=5be0d13",
   ...["takeover", "merger", "f0e1a", "prices"].map((words) => `/api/v1/commits?search=${words}`),
 ];

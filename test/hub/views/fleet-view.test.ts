@@ -174,7 +174,7 @@ describe("a run", () => {
       phase: "rolling",
       wave: "lab",
       step: "opening",
-      because,
+      heldBy: [{ reason: "updating", wave: "lab", figures: { healthy: 1, of: 2, needed: 2 } }],
       words: 'In wave "lab", 1 of 2 sites is updated and healthy. The run waits for s-1 (applying).',
       verbs: offered("rolling"),
       notNow: [

@@ -30,7 +30,6 @@ test("a gate that waits for sites of others does not look passed", async () => {
     'In wave "lab", too few sites are updated and healthy. In your part of the fleet, 1 of 1 sites is updated and healthy.',
   );
   // Two of the three must be healthy, and these can be the two of the other team.
-  expect(north().because).toMatchObject({ healthy: 1, of: 1, needed: 0, partial: true });
   expect(north().heldBy).toMatchObject([
     { reason: "updating", figures: { healthy: 1, of: 1, needed: 0 }, partial: true },
   ]);
@@ -57,7 +56,7 @@ test.each([
   lab.deploy(rollout("1.1.0"));
   await lab.pass(10);
   expect(north().words).toBe(`Paused because too many sites failed in wave "lab". ${named}`);
-  expect(north().because).toHaveProperty("why.kind", expect.stringMatching(/^(failures|cannotPass)$/));
+  expect(north().heldBy?.[0]?.reason).toMatch(/^(failures|cannot-pass)$/);
 });
 
 test("a pause names only the own sites that may still finish", async () => {

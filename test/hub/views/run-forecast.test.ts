@@ -34,7 +34,7 @@ async function planned(settings: string): Promise<string | undefined> {
   const lines: string[] = [];
   const print = (line: string) => void lines.push(line);
   await writeFile(join(folder, "pos.yaml"), file(settings));
-  await writeFile(join(folder, "export.json"), JSON.stringify(exportFleet(lab.hub.read(), true, true, true)));
+  await writeFile(join(folder, "export.json"), JSON.stringify(exportFleet(lab.hub.read())));
   const args = ["rollout", "plan", "pos.yaml", "--fleet", "export.json"];
   await runSkerry(args, { folder, now: lab.clock.now(), print, printError: print });
   await rm(folder, { recursive: true });
@@ -99,7 +99,7 @@ test("a person who sees only some sites of the run gets no times", async () => {
 
 test("an export for one bundle has all sites, and leaves out what they run of other bundles", async () => {
   await deploy("");
-  const sitesFor = (bundle?: string) => exportFleet(lab.hub.read(), true, true, true, bundle).sites;
+  const sitesFor = (bundle?: string) => exportFleet(lab.hub.read(), bundle).sites;
   expect(sitesFor()[0]?.runs).toMatchObject([{ bundle: "pos" }]);
   expect(sitesFor("pos")).toEqual(sitesFor());
   expect(sitesFor("kiosk")).toEqual(sitesFor().map((site) => ({ ...site, runs: [] })));

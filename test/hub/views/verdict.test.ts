@@ -6,7 +6,6 @@ import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
 import type { Grant } from "../../../shared/grants/grant.ts";
 import { isRestored } from "../../../shared/texts/freeze-text.ts";
-import { judgeByBlockers } from "../../../shared/texts/verdict.ts";
 import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";
 
 const SHOPS: Grant[] = [{ roles: ["viewer"], sites: { ring: "shop" } }];
@@ -23,7 +22,6 @@ test.each<[Blocker["kind"][], hasFailed: boolean, needsPerson: boolean]>([
   [["freeze", "stopped"], true, true],
 ])("a run that is paused by %j has failed: %s, and needs a person: %s", (kinds, hasFailed, needsPerson) => {
   const status = { kind: "paused", why: { kind: "person", ...BY_ADA } } as const;
-  expect(judgeByBlockers({ status, blockers: kinds.map((kind) => ({ kind })) })).toEqual({ hasFailed, needsPerson });
   const heldBy = kinds.map((kind) => ({ kind: kind === "gate" ? "failures" : kind }) as Reason);
   expect(judgeRun({ status, heldBy })).toEqual({ hasFailed, needsPerson });
 });
@@ -47,7 +45,11 @@ test("all views agree that a stopped production run needs a person, even during 
   await lab.hub.actOnFleet(FREEZE);
   const verdict = { hasFailed: true, needsPerson: true };
   const blockers = [{ kind: "freeze" }, { kind: "stopped" }];
-  expect(lab.view("production-2")).toMatchObject({ verdict, blockers, because: { why: { kind: "person" } } });
+  expect(lab.view("production-2")).toMatchObject({
+    verdict,
+    blockers,
+    heldBy: [{ reason: "freeze" }, { reason: "stopped" }],
+  });
   expect(lab.attention()).toMatchObject([
     { key: "run-failed production-2", severity: "error" },
     { key: "fleet-paused" },

@@ -237,8 +237,8 @@ async function startUpdates(fleet: SimulatedFleet): Promise<void> {
     releaseOf("self-checkout-kiosk", 21, { waves: soaking }),
     releaseOf("loyalty-card-service", 21, { waves: [{ ...canary, approve: 1 }, { name: "rest" }] }),
   ];
-  await rollOut(fleet, "Accept loyalty cards at the kiosks", releases, ({ because }) =>
-    ["soaking", "approval"].includes(because.kind),
+  await rollOut(fleet, "Accept loyalty cards at the kiosks", releases, ({ heldBy }) =>
+    ["soaking", "approval"].includes(heldBy?.[0]?.reason ?? ""),
   );
 }
 

@@ -8,7 +8,7 @@ const waves = [
   { name: "canary", counts: { succeeded: 3, failed: 1, timedOut: 1, offline: 1 }, sites: [1, 2, 3, 4, 5, 6] },
   { name: "rest", counts: { pending: 18 }, sites: Array.from({ length: 18 }) },
 ];
-const run = (because: unknown, wave: string | null = "canary") => ({ waves, because, wave }) as unknown as RunView;
+const run = (wave: string | null = "canary") => ({ waves, wave }) as unknown as RunView;
 
 it.each([
   ["pause", "18 sites without this version will not get it"],
@@ -18,12 +18,12 @@ it.each([
   ["abort", "18 sites will not get this version"],
   ["start", "A new run assigns the version in the rollout file to 26 sites"],
 ] as const)("says what %s will do to how many sites", (verb, text) => {
-  expect(verbEffect({ ...run({ kind: "paused" }), phase: "paused" }, verb)).toContain(text);
+  expect(verbEffect({ ...run(), phase: "paused" }, verb)).toContain(text);
 });
 
 it("knows that nothing follows the last wave, and that the first follows the preparation", () => {
-  expect(verbEffect(run({ kind: "paused" }, "rest"), "approve")).toContain("the end of the run");
-  expect(verbEffect(run({ kind: "preparing" }, null), "promote")).toContain("Wave lab with 2 sites opens now");
+  expect(verbEffect(run("rest"), "approve")).toContain("the end of the run");
+  expect(verbEffect(run(null), "promote")).toContain("Wave lab with 2 sites opens now");
 });
 
 it("counts the runs that a pause of the fleet stops, and each site once", () => {
@@ -32,7 +32,7 @@ it("counts the runs that a pause of the fleet stops, and each site once", () => 
     { site: "s-2", outcome: "pending" },
   ];
   const runs = (["rolling", "planned", "completed"] as const).map((phase) => ({
-    ...run({}),
+    ...run(),
     phase,
     waves: [{ sites }],
   }));

@@ -32,7 +32,7 @@ export class ForecastChecker {
     const { hub, context } = this;
     const bytes = Buffer.from(text);
     const { spec } = openRolloutFile(bytes, "pos.yaml");
-    const fleet = exportFleet(hub.read(), true, true, true);
+    const fleet = exportFleet(hub.read());
     const target = plannedTarget(spec, fleet);
     const plan = createPlan(spec, target, hub.read().members, sha256Hex(bytes));
     this.keep(planForecast(spec, target, plan, fleet, context.queue.now), "the plan", id);
