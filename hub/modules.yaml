@@ -44,7 +44,6 @@ fleet:
   - site.ts
   - trouble-record.ts
   - trouble-times.ts
-  - unhealthy-object.ts
   - unhealthy-since.ts
   - used-passwords.ts
   - values-since.ts
@@ -75,6 +74,7 @@ rollout:
   - facts/history.ts
   - facts/lineage.ts
   - facts/passed-record.ts
+  - facts/run-course.ts
   - facts/unusual-break.ts
   - gates/gate-list.ts
   - model/archived-run.ts
@@ -111,7 +111,6 @@ rollout:
   - status/reason-row.ts
   - status/reasons.ts
   - status/revert-facts.ts
-  - status/run-course.ts
   - status/run-status.ts
   - status/sentences.ts
   - status/site-texts.ts
@@ -152,7 +151,6 @@ store:
   - alert-state.ts
   - folder-roster.ts
   - leader-lease.ts
-  - migrations/first-start/finish-upgrade.ts
   - move-store.ts
   - newest-backup.ts
   - notice.ts
@@ -287,7 +285,12 @@ messages:
 engine:
   - engine-state.ts
   - engine.ts
+  - freezes.ts
   - site-joins.ts
+
+# The last step of a migration, which needs the verified site records of a starting hub.
+first-start:
+  - finish-upgrade.ts
 
 # Send the entries of the status that need a person as alerts.
 alerts:

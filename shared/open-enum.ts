@@ -1,7 +1,8 @@
 import * as z from "zod/mini";
+import { textPattern } from "./documents/schema-types.ts";
 
 /** People read such a code in a terminal, so it cannot have control characters. */
-const unknownCode = z.string().check(z.regex(/^[A-Za-z0-9-]{1,63}$/));
+const unknownCode = textPattern("must be a code of letters, digits and hyphens", /^[A-Za-z0-9-]{1,63}$/);
 
 /**
  * Reads a code in a report, an event or an answer of the API. A later release may add codes, so a

@@ -46,8 +46,8 @@ export interface NeededKey {
 }
 
 /**
- * `waiting` means that `main` differs from what runs until a person acts, and `later` that a version
- * will start by itself. `no rollback` means that a revert goes forward as a new version. A
+ * `waiting` means that `main` differs from what runs until a person acts, and `later` that a
+ * version will start by itself. `no rollback` means that a revert goes forward as a new version. A
  * `reminder` is a warning that applied before the change too. `paths` are the files and folders
  * whose change can cause the notice.
  */

@@ -36,7 +36,7 @@ export async function previewRollback(
     return preview;
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    // `apply` does the same without the preview, so a failed request must not fail the scheduled job.
+    // `apply` does the same without the preview, so a failed request must not fail the job.
     if (signing.dryRun) notice("not checked", [], `where the sites of ${name} roll back to: ${error.message}`);
     return null;
   }

@@ -155,7 +155,7 @@ async function listsOf(
   const isNew = ({ version }: PathVersion): boolean => recorded.every((each) => each.version !== version);
   const { repository } = signing.checkout;
   const own = promotion.waiting.some(isNew) ? await mergesSince(repository, release.draft.paths, rollout.since) : [];
-  // A version that takes the place of withdrawn ones has those of their changes that were not undone.
+  // A version that replaces withdrawn ones has those of their changes that were not undone.
   const withdrawn = recorded.filter(
     ({ version }) => !promotion.waited.includes(version) && promotion.waiting.every((each) => each.version !== version),
   );

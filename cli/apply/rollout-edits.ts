@@ -122,7 +122,7 @@ async function revertHotfix(
   return true;
 }
 
-/** Lists the keys that a job needs to write a published version of the bundle into a rollout file. */
+/** Lists the keys that a job needs to write a published version into a rollout file. */
 export function keysToMove({ signing, roots }: Comparison, bundle: string): NeededKey[] {
   const root = roots.newest.document;
   const rule = rolloutRule(root);
@@ -132,7 +132,7 @@ export function keysToMove({ signing, roots }: Comparison, bundle: string): Need
   ];
 }
 
-/** Writes the version into the rollout file, and pushes that with all other changes in its folder. */
+/** Writes the version into the rollout file, and pushes that with all changes in its folder. */
 export async function writeVersion(
   { signing, roots }: Comparison,
   { name, file, text }: OpenRollout,
@@ -151,8 +151,8 @@ export async function writeVersion(
 }
 
 /**
- * A revert without `APPLY_TRAILER` in its history is from a time when `apply` ignored the revert of a
- * hotfix. The sites may have run that hotfix for months since, so they must not roll back now.
+ * A revert without `APPLY_TRAILER` in its history is from a time when `apply` ignored the revert of
+ * a hotfix. The sites may have run that hotfix for months since, so they must not roll back now.
  */
 async function precedesUpgrade(folder: string, deleted: string): Promise<boolean> {
   const revert = await gitText(folder, ["rev-list", "-1", "--first-parent", "HEAD", "--", deleted]);

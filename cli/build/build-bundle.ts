@@ -42,7 +42,6 @@ import { pinImages, readLock, setImageTags } from "./images/lock-file.ts";
 import { markReruns } from "./job-reruns.ts";
 import { highestMinAgent, minAgentForKeys, minAgentForPatches } from "./min-agent.ts";
 import { addMoveAnnotations, checkMoves, movePatches } from "./moves.ts";
-import type { WrittenContent } from "./other-defaults.ts";
 import { readOverlays } from "./overlays.ts";
 import { withPortPatches } from "./port-patches.ts";
 import { checkCiphertext } from "./secrets/ciphertext.ts";
@@ -61,6 +60,16 @@ export interface BuiltBundle {
   written: WrittenContent;
   /** Each warning begins with `file:line`. */
   warnings: string[];
+}
+
+/** Tells what the sources say apart from what the build has filled in. */
+interface WrittenContent {
+  /** These files lack what the build adds by default. */
+  files: readonly ObjectFile[];
+  /** Has the JSON pointer of each setting that bundle.yaml leaves to its default. */
+  defaults: readonly string[];
+  /** The build has chosen one of these parts of a manifest. */
+  choices: readonly Partial<BundleManifest>[];
 }
 
 type ReadHistory = (name: string) => Promise<SignedHistory>;

@@ -51,7 +51,7 @@ export async function mayCutLink(
   return blobs.some((blob) => blob !== null && files.has(sha256Hex(blob)) && affectsNetwork(JSON.parse(String(blob))));
 }
 
-/** Counts back from the newest version, so that the result does not depend on the day of a build. */
+/** Counts back from the newest version, so that the day of a build does not matter. */
 function recentVersions(published: readonly PublishedVersion[]): readonly PublishedVersion[] {
   const since = Date.parse(published[0]?.manifest.createdAt ?? "") - LATE_BY_MS;
   const oldest = published.findIndex(({ manifest }) => Date.parse(manifest.createdAt) <= since);

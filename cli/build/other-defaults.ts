@@ -9,17 +9,6 @@ import { jsonPointer } from "../../shared/documents/validate.ts";
 import { type Difference, differences, valueAt } from "../../shared/kubernetes/json-differences.ts";
 import type { Json, JsonObject } from "../../shared/kubernetes/kube-object.ts";
 import type { BuiltBundle } from "./build-bundle.ts";
-import type { ObjectFile } from "./content/manifests.ts";
-
-/** Tells what the sources say apart from what the build has filled in. */
-export interface WrittenContent {
-  /** These files lack what the build adds by default. */
-  files: readonly ObjectFile[];
-  /** Has the JSON pointer of each setting that bundle.yaml leaves to its default. */
-  defaults: readonly string[];
-  /** The build has chosen one of these parts of a manifest. */
-  choices: readonly Partial<BundleManifest>[];
-}
 
 export interface SignedContent {
   manifest: BundleManifest;

@@ -219,12 +219,12 @@ export class Checkout {
     await runGit(folder, ["checkout", "--quiet", start, "--"]);
   }
 
-  /** Undoes the commits since the last push, and all changes below these paths. */
-  async discard(paths: readonly string[]): Promise<void> {
+  /** Undoes the commits since the last push, and the changes below these paths except `kept`. */
+  async discard(paths: readonly string[], kept: ReadonlySet<string>): Promise<void> {
     const { folder } = this.repository;
     await runGit(folder, ["reset", "--quiet", "--soft", `HEAD~${this.#unpushed}`]);
     this.#unpushed = 0;
-    const input = (await this.changedFiles(paths)).join("\0");
+    const input = (await this.changedFiles(paths)).filter((file) => !kept.has(file)).join("\0");
     if (input === "") return;
     // Git deletes a new file only if the index has it.
     await runGit(folder, ["update-index", "--add", "--remove", "-z", "--stdin"], { input });

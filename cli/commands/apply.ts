@@ -8,6 +8,7 @@ import { compareFleet } from "../apply/compare-fleet.ts";
 import { attempt, type NeededKey, type Notice, type Receiver, type Step } from "../apply/comparison.ts";
 import { readRolloutFiles } from "../apply/fleet-files.ts";
 import { forwardRevertMarkdown, stepLines } from "../apply/plan-text.ts";
+import { unreadInWorkTree } from "../build/content/unread-files.ts";
 import { Checkout } from "../checkout/checkout.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../checkout/signing-context.ts";
 import type { CliContext } from "../context.ts";
@@ -41,7 +42,8 @@ export function applyCommand(context: CliContext): Command {
       publishes: "versions",
     };
     const { checkout } = signing;
-    await requireMerged(checkout);
+    const localFiles = await unreadLocalFiles(checkout);
+    await requireMerged(checkout, localFiles);
     const seen = new Set<Notice["kind"] | "step">();
     const reverts: Notice[] = [];
     const notice: Receiver["notice"] = (kind, paths, text) => {
@@ -51,7 +53,7 @@ export function applyCommand(context: CliContext): Command {
     };
     const step: Receiver["step"] = (each) => {
       seen.add("step");
-      return takeStep(signing, each, notice);
+      return takeStep(signing, each, notice, localFiles);
     };
     const change = {
       base: checkout.repository.commit,
@@ -100,9 +102,18 @@ async function publishedRollouts(
   return published;
 }
 
+/** A release leaves files such as `.env` on the disk, so they must not stop this command. */
+async function unreadLocalFiles(checkout: Checkout): Promise<Set<string>> {
+  const changed = await checkout.changedFiles(["bundles"]);
+  const folders = new Set(changed.map((file) => file.split("/", 2).join("/")));
+  const unread: string[] = [];
+  for (const folder of folders) unread.push(...(await unreadInWorkTree(checkout.repository, folder)));
+  return new Set(unread);
+}
+
 /** Nothing may reach a site before it is on `main`. */
-async function requireMerged(checkout: Checkout): Promise<void> {
-  const [where] = await checkout.changedFiles(FLEET_PATHS);
+async function requireMerged(checkout: Checkout, localFiles: ReadonlySet<string>): Promise<void> {
+  const where = (await checkout.changedFiles(FLEET_PATHS)).find((file) => !localFiles.has(file));
   if (where === undefined && checkout.repository.commit === checkout.main) return;
   throw new AppError("usage", "this checkout has changes that main of origin lacks, and only main is applied", {
     where,
@@ -114,6 +125,7 @@ async function takeStep(
   { context, checkout }: SigningContext,
   step: Step,
   notice: Receiver["notice"],
+  localFiles: ReadonlySet<string>,
 ): Promise<boolean> {
   const lacking: NeededKey[] = [];
   for (const key of step.keys ?? []) if (!(await key.isHeld())) lacking.push(key);
@@ -130,6 +142,6 @@ async function takeStep(
   }
   context.print(step.stops ?? [], stepLines(step));
   const hasFailed = (await attempt({ notice }, step.paths, () => step.take?.())) === null;
-  if (hasFailed) await checkout.discard(FLEET_PATHS);
+  if (hasFailed) await checkout.discard(FLEET_PATHS, localFiles);
   return !hasFailed;
 }

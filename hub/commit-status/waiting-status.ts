@@ -1,6 +1,6 @@
 /**
- * A merge whose version waits has changed no rollout file, so no run reports on it. It gets a status
- * of its own, `skerry/<rollout>/waiting`, which ends when the version has started or is withdrawn.
+ * A merge whose version waits has changed no rollout file, so no run reports on it. It gets the
+ * status `skerry/<rollout>/waiting`, which ends when the version has started or is withdrawn.
  */
 import { needsPerson } from "../../shared/promotion/decide.ts";
 import { briefWaitingText } from "../../shared/promotion/waiting-text.ts";

@@ -10,6 +10,7 @@ import { certificateAlertMs, type HubConfig, plainPorts, readAssignKey, readToke
 import { Engine } from "../engine/engine.ts";
 import { EngineState } from "../engine/engine-state.ts";
 import { SiteJoins } from "../engine/site-joins.ts";
+import { finishUpgrade } from "../first-start/finish-upgrade.ts";
 import { SiteLogin } from "../http/auth/site-login.ts";
 import { apiServer } from "../http/server.ts";
 import { SiteProofs } from "../messages/site-proofs.ts";
@@ -24,7 +25,6 @@ import { SeenHistory } from "../repository/seen-history.ts";
 import { verifyStoredDocuments } from "../repository/verify-stored-documents.ts";
 import type { HubGroup } from "../standby/hub-group.ts";
 import { acquireLease, openStore } from "../store/leader-lease.ts";
-import { finishUpgrade } from "../store/migrations/first-start/finish-upgrade.ts";
 import { notice } from "../store/notice.ts";
 import { PinWatch } from "../tls/pin-watch.ts";
 import { isPrivateHost } from "../tls/private-host.ts";

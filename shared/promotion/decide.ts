@@ -26,7 +26,7 @@ export interface PromotionInput {
   waited: readonly string[];
   /** Is false for a file that gets each version at once, such as one with written waves. */
   mayWait: boolean;
-  /** Is true if only `wanted` accepts the values of the rollout file, or of a merged site record. */
+  /** Is true if only `wanted` accepts the values of the rollout file or of a site record. */
   isNeeded: boolean;
   /** Is true if the file named a higher version before `present`. */
   wentBack: boolean;
@@ -78,7 +78,7 @@ export function decidePromotions(recorded: readonly PromotionInput[], published:
   return decided.map(({ next }) => next);
 }
 
-/** `skerry release` and people write versions into the rollout file, and leave the list as it is. */
+/** `skerry release` and people write versions into the rollout file, but not into the list. */
 function withoutStarted(input: PromotionInput): PromotionInput {
   const started = input.waiting.filter((each) => !isAbove(each, input.present));
   const waiting = input.waiting.filter((each) => isAbove(each, input.present));

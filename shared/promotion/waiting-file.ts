@@ -4,12 +4,14 @@
  * so it needs no signature.
  */
 import * as z from "zod/mini";
-import { version } from "../documents/schema-types.ts";
+import { textPattern, version } from "../documents/schema-types.ts";
+
+const commit = textPattern("must be a Git commit id", /^[0-9a-f]{40,64}$/);
 
 const waitingFile = z.object({
   kind: z.literal("WaitingVersions/v1"),
   /** The oldest version comes first. `merges` are the commits that have caused it, newest first. */
-  waiting: z.array(z.object({ version, merges: z.array(z.string().check(z.regex(/^[0-9a-f]{40,64}$/))) })),
+  waiting: z.array(z.object({ version, merges: z.array(commit) })),
   /** These versions have started after a wait, or have reached the sites within a later version. */
   waited: z.array(version),
 });

@@ -1,4 +1,4 @@
-/** Puts each rollout behind those that it follows by `after`. A circle is cut where it is entered. */
+/** Puts each rollout behind those that it follows by `after`. A circle is cut at its entry. */
 export function inOrderOfAfter<T extends { name: string }>(
   rollouts: readonly T[],
   after: (rollout: T) => readonly string[],

@@ -6,7 +6,7 @@ interface Rules {
   pruneAllow?: PruneAllow | undefined;
 }
 
-/** Returns true if a site cannot go back after a `recreate` rule of the versions in `left` has acted. */
+/** Returns true if a site cannot roll back once a `recreate` rule in `left` has acted. */
 export function mayFailToRollBack(left: readonly Rules[]): boolean {
   return left.some(recreatesOwnerOfClaims);
 }

@@ -76,7 +76,7 @@ const PURE =
 
 /** These files migrate the data of old releases, or have a table or a format with their numbers. */
 const NAMES_RELEASES =
-  /^(?:shared\/(?:features|version|api\/releases|messages\/compression-dictionary)\.ts|hub\/store\/(?:migrations\/|store\.ts))/;
+  /^(?:shared\/(?:features|version|api\/releases|messages\/compression-dictionary)\.ts|hub\/first-start\/|hub\/store\/(?:migrations\/|store\.ts))/;
 
 const IMPURE: readonly (readonly [RegExp, string])[] = [
   [/\basync\b|\bawait\b/, "async"],

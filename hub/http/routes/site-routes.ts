@@ -58,7 +58,7 @@ const LIST = {
     selector: z.optional(selector),
     /** Selects the sites with this id or display name. */
     name: z.optional(z.string().check(z.maxLength(200))),
-    /** Selects sites by a comma-separated list of states, which may include `failed` and `moving`. */
+    /** Selects sites by a comma-separated list of states, also by `failed` and `moving`. */
     state: z.optional(listOf(STATE_WORDS)),
     /** Selects the sites that have a finding with one of these comma-separated causes. */
     cause: z.optional(listOf(CAUSE_WORDS)),

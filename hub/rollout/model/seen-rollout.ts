@@ -13,7 +13,7 @@ export interface SeenRollout {
   version: string | null;
   /** Says why the file did not start a run, or is null if it did. */
   refused: string | null;
-  /** Says what the file waits for, if it may start a run unchanged. It counts only with `refused`. */
+  /** Says what a `refused` file waits for, if it may later start a run unchanged. */
   waitsFor?: "version" | "files" | undefined;
   /**
    * Is set if an earlier release refused the file because of a stop. The hub does not try the same

@@ -1,4 +1,4 @@
-/** Hubs before 0.13.0 stored a run with the flat fields of their API, and left out what was empty. */
+/** Hubs before 0.13.0 stored a run with the flat fields of their API, without the empty ones. */
 import { type Purpose, type Repeats, withRepeats } from "../../rollout/model/purpose.ts";
 import type { Reason } from "../../rollout/model/reason.ts";
 import { type LateSites, type Pause, type Run, type SiteRules, UNTOUCHED } from "../../rollout/model/run.ts";

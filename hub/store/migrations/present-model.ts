@@ -83,7 +83,7 @@ function* rewriteRuns(runs: ReadonlyMap<string, RunFacts>, archived: ReadonlySet
     const stored = runFromFlat(flat);
     const present = runs.get(id) as RunFacts;
     yield* writeRow(RUNS, id, archived.has(id) ? withSummary(stored, present) : present);
-    // The upgrade to 0.5.0 or later converted only the summary of an archived run, and not its rows.
+    // The upgrade to 0.5.0 or later converted the summary of an archived run, but not its rows.
     if (hasOnlyEffects(stored)) yield* convertSitesOf(stored);
   });
 }

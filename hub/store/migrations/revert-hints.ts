@@ -11,7 +11,7 @@ import { revertHints } from "../../rollout/requests/revert-target.ts";
 
 type Hints = ReturnType<typeof revertHints>;
 
-/** Returns for each run that lacks them the hints that today's hub would have noted at its start. */
+/** Returns the missing hints of runs, as today's hub would have noted them at their start. */
 export function missingHints(runs: readonly AnyRun[]): Map<string, Hints> {
   const hints = new Map<string, Hints>();
   for (const ofBundle of Map.groupBy(oldestFirst(runs), ({ target }) => target.bundle).values()) {

@@ -192,7 +192,7 @@ CREATE TABLE IF NOT EXISTS freezes (
 const REQUESTS = "ALTER TABLE meta ADD COLUMN requests TEXT;";
 
 /**
- * The column is not 0 until a hub has run `first-start/finish-upgrade.ts`. It is part of the
+ * The column is not 0 until a hub has run `hub/first-start/finish-upgrade.ts`. It is part of the
  * content, so it survives a restore or a move that happens before the hub's first start.
  */
 const UNCONVERTED = `
@@ -232,7 +232,7 @@ CREATE TABLE IF NOT EXISTS crashes (
 
 /**
  * From this schema on, a run can inherit from a deleted file, and a rollout can end. Earlier hubs
- * would misread both. See `first-start/deleted-files.ts`.
+ * would misread both. See `hub/first-start/deleted-files.ts`.
  */
 const DELETED_FILES = "UPDATE meta SET unconverted = 2 WHERE unconverted = 0 AND EXISTS (SELECT 1 FROM runs);";
 
@@ -244,7 +244,7 @@ CREATE TABLE IF NOT EXISTS trouble (
 ) STRICT;
 `;
 
-/** From 0.10.0 on, more sites catch up. See `first-start/upgrade-waits.ts`. */
+/** From 0.10.0 on, more sites catch up. See `hub/first-start/upgrade-waits.ts`. */
 const VERSION_0_10 = "UPDATE meta SET unconverted = 3 WHERE unconverted = 0 AND EXISTS (SELECT 1 FROM runs);";
 
 /** The table holds the faults that have ended. `at` is the end, and `bundle` may be empty. */

@@ -8,10 +8,10 @@ import { inOrderOfAfter } from "../../../shared/repository/order-of-rollouts.ts"
 import type { PathVersion } from "../../../shared/verify/upgrade-path.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import { precedingOf } from "../../rollout/facts/blockers.ts";
+import { courseOf } from "../../rollout/facts/run-course.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
 import { phaseSince } from "../../rollout/status/phase.ts";
-import { courseOf } from "../../rollout/status/run-course.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "../snapshot.ts";
 import { runForecast } from "./run-forecast.ts";
 

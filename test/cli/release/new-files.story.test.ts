@@ -1,5 +1,7 @@
 /** A release pushes a new file only if the build reads it. The truth is what the Git server has. */
 import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { configMap, useBuildTools } from "../build/chart-fleet.ts";
 import { ADA, type ReleaseFleet, releaseFleet, SIGNAGE_YAML } from "./release-fleet.ts";
@@ -75,6 +77,18 @@ test("a shared folder and `git add` leak nothing either, and the files stop no l
   await fleet.ok("apply", ...ADA);
   expect(fleet.newest("web").version).toBe("0.1.1");
   expect(everythingPushed(fleet)).not.toContain("made-up");
+});
+
+test("`apply` keeps such a file when it undoes a step that has failed", async () => {
+  const fleet = await releaseFleet();
+  await writeFiles(fleet, "bundles/web", { "web.yaml": SIGNAGE_YAML, ...LEFT_BEHIND });
+  await fleet.ok("release", "web", ...ADA);
+  await fleet.write("bundles/web/web.yaml", SIGNAGE_YAML.replace("hello", "goodbye"));
+  fleet.git("commit", "--quiet", "--message", "Say goodbye", "bundles/web/web.yaml");
+  fleet.git("push", "--quiet");
+  writeFileSync(join(fleet.origin, "hooks/pre-receive"), "#!/bin/sh\nexit 1\n", { mode: 0o755 });
+  expect(await fleet.skerry("apply", ...ADA)).toMatchObject({ code: 1 });
+  expect(fleet.read("bundles/web/.env")).toBe(LEFT_BEHIND[".env"]);
 });
 
 test("a file that a person has committed is kept up to date, although the build does not read it", async () => {

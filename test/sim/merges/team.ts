@@ -2,9 +2,10 @@
  * A team whose pipeline decides with the real `decidePromotions`, from the real hub's answers. Git
  * is only a model: the content of the folder is a list of numbered changes.
  */
+
+import { courseOf } from "../../../hub/rollout/facts/run-course.ts";
 import { oldestFirst } from "../../../hub/rollout/model/archived-run.ts";
 import type { RolloutChange } from "../../../hub/rollout/requests/apply-file.ts";
-import { courseOf } from "../../../hub/rollout/status/run-course.ts";
 import type { CourseView } from "../../../shared/api/promotion.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
@@ -45,7 +46,7 @@ export class Team {
   /** The fleet must have completed the first version of `pos` in these rollouts. */
   constructor(fleet: ModelFleet, settings: Readonly<Record<string, RolloutFile["settings"]>>) {
     this.#fleet = fleet;
-    const [first] = [...fleet.hub.state().published.values()].filter(({ bundle }) => bundle === "pos");
+    const first = [...fleet.hub.state().published.values()].find(({ bundle }) => bundle === "pos");
     const version = { ...(first as Target), content: [] };
     this.versions = [version];
     this.files = Object.entries(settings).map(([name, own]) => ({

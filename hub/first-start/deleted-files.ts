@@ -4,12 +4,12 @@
  * stored.
  */
 
-import { ownerOf } from "../../../rollout/desired/membership.ts";
-import { type BundleFacts, bundleFacts, type HubFacts } from "../../../rollout/facts/bundle-facts.ts";
-import { siteState } from "../../../rollout/facts/evidence.ts";
-import type { Run } from "../../../rollout/model/run.ts";
-import { needsDeletedFile, withEndOfRollout } from "../../../rollout/requests/deleted-files.ts";
-import { earlierSuccessors } from "../../../rollout/requests/succession.ts";
+import { ownerOf } from "../rollout/desired/membership.ts";
+import { type BundleFacts, bundleFacts, type HubFacts } from "../rollout/facts/bundle-facts.ts";
+import { siteState } from "../rollout/facts/evidence.ts";
+import type { Run } from "../rollout/model/run.ts";
+import { needsDeletedFile, withEndOfRollout } from "../rollout/requests/deleted-files.ts";
+import { earlierSuccessors } from "../rollout/requests/succession.ts";
 
 /**
  * Returns the runs of the bundle that change, because they inherit or because their rollout ends.

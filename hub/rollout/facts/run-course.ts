@@ -1,12 +1,12 @@
 /** This file tells `skerry apply` whether the run of a rollout file should be left to finish. */
 import type { CourseState, CourseView } from "../../../shared/api/promotion.ts";
-import { rolloutRecord } from "../facts/rollout-record.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import type { Reason } from "../model/reason.ts";
 import { isStopped } from "../model/run.ts";
 import type { SeenRollout } from "../model/seen-rollout.ts";
-import { findingOf, rowOf } from "./reasons.ts";
+import { findingOf, rowOf } from "../status/reasons.ts";
+import { rolloutRecord } from "./rollout-record.ts";
 
 /** Shops that are closed for a long weekend come back within this time. */
 const STALLED_AFTER_MS = 3 * 86_400_000;

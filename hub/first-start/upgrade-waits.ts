@@ -3,15 +3,15 @@
  * would move although the earlier release would not have, and lets them wait for a person.
  */
 
-import type { Target } from "../../../../shared/waves/plan.ts";
-import { isSameVersion, versionKey } from "../../../fleet/commits.ts";
-import type { Site } from "../../../fleet/site.ts";
-import { rollbackPlan } from "../../../rollout/desired/revert-destination.ts";
-import { isStop } from "../../../rollout/facts/blockers.ts";
-import type { BundleFacts, HubFacts, RunFacts } from "../../../rollout/facts/bundle-facts.ts";
-import { isSentBy, type SiteState } from "../../../rollout/facts/evidence.ts";
-import { isRollbackRun } from "../../../rollout/model/purpose.ts";
-import { factsOfBundles, type Move, movesOf, sitesOfBundles } from "../../../rollout/requests/upgrade-waits.ts";
+import type { Target } from "../../shared/waves/plan.ts";
+import { isSameVersion, versionKey } from "../fleet/commits.ts";
+import type { Site } from "../fleet/site.ts";
+import { rollbackPlan } from "../rollout/desired/revert-destination.ts";
+import { isStop } from "../rollout/facts/blockers.ts";
+import type { BundleFacts, HubFacts, RunFacts } from "../rollout/facts/bundle-facts.ts";
+import { isSentBy, type SiteState } from "../rollout/facts/evidence.ts";
+import { isRollbackRun } from "../rollout/model/purpose.ts";
+import { factsOfBundles, type Move, movesOf, sitesOfBundles } from "../rollout/requests/upgrade-waits.ts";
 
 /** Returns the sites that have to wait after an upgrade from before 0.6.0, with their marks. */
 export function withUpgradeWaits(hub: HubFacts, now: number): Site[] {

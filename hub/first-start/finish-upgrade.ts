@@ -2,19 +2,19 @@
  * This is the last step of a migration. It asks today's rules which sites they would move, so it
  * needs the verified site records and the time, which only a starting hub has.
  */
-import type { Clock, Log } from "../../../../shared/ports.ts";
-import { upgradeWaitLines } from "../../../../shared/texts/upgrade-text.ts";
-import { EngineState } from "../../../engine/engine-state.ts";
-import { pausesAt } from "../../../engine/freezes.ts";
-import { versionKey } from "../../../fleet/commits.ts";
-import type { Pin, Site } from "../../../fleet/site.ts";
-import type { AcceptedRecord } from "../../../repository/repository-state.ts";
-import { type BundleFacts, factsOfBundle } from "../../../rollout/facts/bundle-facts.ts";
-import { rolloutOf, runNumber } from "../../../rollout/model/run-id.ts";
-import { runFromStore, type StoredRun } from "../../../rollout/model/stored-run.ts";
-import { upgradeWaits } from "../../../rollout/requests/upgrade-waits.ts";
-import { notice } from "../../notice.ts";
-import type { Store, StoredState, Writer } from "../../store.ts";
+import type { Clock, Log } from "../../shared/ports.ts";
+import { upgradeWaitLines } from "../../shared/texts/upgrade-text.ts";
+import { EngineState } from "../engine/engine-state.ts";
+import { pausesAt } from "../engine/freezes.ts";
+import { versionKey } from "../fleet/commits.ts";
+import type { Pin, Site } from "../fleet/site.ts";
+import type { AcceptedRecord } from "../repository/repository-state.ts";
+import { type BundleFacts, factsOfBundle } from "../rollout/facts/bundle-facts.ts";
+import { rolloutOf, runNumber } from "../rollout/model/run-id.ts";
+import { runFromStore, type StoredRun } from "../rollout/model/stored-run.ts";
+import { upgradeWaits } from "../rollout/requests/upgrade-waits.ts";
+import { notice } from "../store/notice.ts";
+import type { Store, StoredState, Writer } from "../store/store.ts";
 import { runsAfterDeletions } from "./deleted-files.ts";
 import { withUpgradeWaits, withWaitsForDeletions, withWaitsForFixes } from "./upgrade-waits.ts";
 
