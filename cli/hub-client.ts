@@ -368,7 +368,7 @@ export class HubClient {
   #refusal(answer: Answer, login: Connection["login"]): AppError {
     const { code, detail, fix } = validate(problem, parseAnswer(answer), "answer");
     if (code === "unauthorized" && login !== "token") return this.#loginError(login, "sender");
-    return new AppError(ERROR_CODES[code], detail, { fix });
+    return new AppError(ERROR_CODES[code] ?? "unsupported", detail, { fix });
   }
 
   #loginError(login: Connection["login"], code: AppError["code"]): AppError {

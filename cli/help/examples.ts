@@ -1,7 +1,7 @@
 /** Holds example command lines for each command. Both `--help` and the reference show them. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "agent bundle": [
-    "skerry agent bundle --version 0.13.0 --image registry.example.com/skerry-agent:0.13.0@sha256:0a1b...",
+    "skerry agent bundle --version 1.2.0 --image registry.example.com/skerry-agent:1.2.0@sha256:0a1b...",
   ],
   apply: ["skerry apply --watch", "skerry apply --branch release"],
   "audit export": ["skerry audit export > audit.jsonl"],

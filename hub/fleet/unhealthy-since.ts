@@ -1,11 +1,11 @@
 import { NO_ROOM } from "../../shared/kubernetes/pod-room.ts";
-import { isHealthy, isSettled, type Report, type ReportItem } from "../../shared/messages/report.ts";
+import { isHealthy, isKnownState, isSettled, type Report, type ReportItem } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Site } from "./site.ts";
 
 /** Whether the site has finished its update of this bundle, and the bundle is not healthy. */
 export function isUnhealthy(item: ReportItem): boolean {
-  return isSettled(item) && !isHealthy(item);
+  return (isSettled(item) || !isKnownState(item.state)) && !isHealthy(item);
 }
 
 /**

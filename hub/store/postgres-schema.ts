@@ -52,6 +52,8 @@ export async function migratePostgres(postgres: Postgres, lease: LeaseRequest): 
     if (found > 0) await fenceOlderHubs(query, lease);
     // A migration may compute for longer between two statements than a commit does.
     await query("SET LOCAL idle_in_transaction_session_timeout = '5min'");
+    // A migration cannot update a published table that has no key.
+    await addPrimaryKeys(query);
     for (const migration of MIGRATIONS.slice(found)) {
       if (typeof migration !== "string") await runStatements(query, migration());
       else if (!migration.startsWith(SQLITE_ONLY)) await query(inPostgres(migration));

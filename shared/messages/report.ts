@@ -41,6 +41,11 @@ export const REPORTED_STATES = [
 export type ReportedState = (typeof REPORTED_STATES)[number];
 const KNOWN_STATES: ReadonlySet<string> = new Set(REPORTED_STATES);
 
+/** A later agent may report a state that this release does not know. */
+export function isKnownState(state: string): boolean {
+  return KNOWN_STATES.has(state);
+}
+
 export const BUNDLE_FLAGS = ["key-left", "epoch", "no-return"] as const;
 export type BundleFlag = (typeof BUNDLE_FLAGS)[number];
 
@@ -252,6 +257,6 @@ export function isHealthy({
   objects?: ReportItem["objects"] | null;
   healthyFor: number;
 }): boolean {
-  if (state !== undefined && !KNOWN_STATES.has(state)) return false;
+  if (state !== undefined && !isKnownState(state)) return false;
   return objects == null ? healthyFor > 0 : objects.healthy === objects.total;
 }

@@ -34,7 +34,7 @@ export interface DailyFleet {
  * them. Since then, Ada has committed 1.1.0: s-1 and s-3 run it, s-2 failed with it, s-4 is offline,
  * and s-5 waits for its wave.
  */
-export async function dailyFleet(terminal?: Terminal, agent: string = "0.2.0"): Promise<DailyFleet> {
+export async function dailyFleet(terminal?: Terminal): Promise<DailyFleet> {
   const lab = new HubLab();
   const now = lab.clock.now();
   const well = { failure: null, isLeaseValid: true, hasMessages: true, lacks: [], free: null };
@@ -46,7 +46,7 @@ export async function dailyFleet(terminal?: Terminal, agent: string = "0.2.0"): 
   for (const [id, region] of Object.entries(shops)) lab.addSite(id, { ring: "shop", region });
   lab.publish(1);
   await lab.start();
-  for (const site of lab.sites.values()) await site.hello({ agent });
+  for (const site of lab.sites.values()) await site.hello();
   lab.site("s-2").answerTo = ({ id, what }) => ({
     id,
     boot: "2".padStart(16, "0"),

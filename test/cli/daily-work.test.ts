@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse as parseYaml } from "yaml";
 import type { CliContext } from "../../cli/context.ts";
 import { printSites } from "../../cli/inspect/site-table.ts";
+import { VERSION } from "../../shared/version.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 
 /** The questions that an operator asks each day, to a hub with its real engine, store and API. */
@@ -56,7 +57,7 @@ test("why does s-2 not update?", async () => {
     "to do           Release a fix, or repair the site and run `skerry site retry s-2 --reason TEXT`.",
     "labels          region=north,ring=shop",
     "connection      online, last heard 09:01",
-    "agent           0.2.0",
+    `agent           ${VERSION}`,
     "site record     1, for the bundles pos*",
     "",
     "bundle          pos 1.0.0, rolled back since 09:00; should run 1.1.0",
@@ -120,7 +121,7 @@ test("a label and a bundle never take the name of another column of the CSV", as
   expect(parse(lines.join("\n"), { columns: true })).toMatchObject([
     {
       site: "s-1",
-      agent: "0.2.0",
+      agent: VERSION,
       region: "north",
       "label site": "x",
       "bundle agent": "1.1.0",

@@ -2,7 +2,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
-import { VERSION } from "../../shared/version.ts";
 import { blockOf } from "../support/page-blocks.ts";
 import { dailyFleet } from "./daily-fleet.ts";
 
@@ -15,7 +14,7 @@ const EXAMPLES = [...PAGE.matchAll(/^```console\n\$ skerry (.*)\n([\s\S]*?)^```$
 );
 
 test("the answers on the page are those of a hub, in a terminal of 100 columns", async () => {
-  const fleet = await dailyFleet({ columns: 100, hasColour: false }, VERSION);
+  const fleet = await dailyFleet({ columns: 100, hasColour: false });
   const answers: { command: string; answer: string }[] = [];
   for (const { command } of EXAMPLES) {
     const words = [...command.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, word = ""]) => quoted ?? word);

@@ -146,7 +146,7 @@ test.each(["Site,Bundles,Old-Cluster,Ring", "Site ID;Bundle;label:old-cluster;RI
   (header) => {
     const before = `${header}\ns-9,db,east,lab\ns-10,db,east,shop\n`.replaceAll(",", header.includes(";") ? ";" : ",");
     const list = new SiteList(before, "sites.csv", [], new Map(), new Set());
-    expect(list.siteOf("east")).toEqual({ id: "s-9", labels: { ring: "lab" } });
+    expect(list.siteOf("east")).toBe("s-9");
     expect(listWith(1, before)).toMatchObject([
       { site: "s-9", bundles: ["db", "till"], labels: { ring: "lab", "old-cluster": "east" } },
       { site: "s-10", bundles: ["db"], labels: { ring: "shop" } },

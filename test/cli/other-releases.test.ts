@@ -66,7 +66,7 @@ const READING = [
   "rollout ls",
   "rollout status pos",
   "rollout history pos",
-  "who-can",
+  "who-can revert",
 ];
 
 /** Gives each field with one of these names a code that this release does not know. */

@@ -11,6 +11,7 @@ import { type Api } from "../../hub/http/server.ts";
 import { deliveryMetrics } from "../../hub/metrics/delivery-metrics.ts";
 import type { RolloutFile } from "../../hub/repository/repository-state.ts";
 import type { Phase } from "../../hub/rollout/model/run.ts";
+import type { SeenRollout } from "../../hub/rollout/model/seen-rollout.ts";
 import { reasonOfPause } from "../../hub/rollout/status/api-status.ts";
 import { AppError } from "../../shared/errors.ts";
 import { rollingHub, type ScriptedHub } from "../hub/http/hub.ts";
@@ -186,12 +187,17 @@ const [OLD, OURS, NEXT] = ["0", "a", "b"].map((digit) => digit.repeat(40)) as [s
  * Sets what the hub has read: the commits of main, and the rollout file with its last commit and
  * version.
  */
-function setRead(mainCommits: readonly string[], commit: string, version: string, refused: string | null = null): void {
+function setRead(
+  mainCommits: readonly string[],
+  commit: string,
+  version: string,
+  refusal: Partial<SeenRollout> = {},
+): void {
   const file = { commit, author: null, sha256: "h", move: null, kind: "refused", error: new AppError("schema", "") };
   hub.show({
     mainCommits: mainCommits.map((id) => ({ id })),
     rolloutFiles: new Map([["pos", file as RolloutFile]]),
-    rollouts: [{ name: "pos", commit, sha256: "h", version, refused }],
+    rollouts: [{ name: "pos", commit, sha256: "h", version, refused: null, ...refusal }],
   });
 }
 
@@ -231,7 +237,7 @@ test.each([[["--version", "1.3.0"]], [[]]])(
   async (flags) => {
     become({ kind: "completed", at: NOW });
     const waits = "not-found: bundle pos has no version 1.3.0 yet; the rollout waits for it (rollouts/pos.yaml:3)";
-    setRead([OURS, OLD], OURS, "1.3.0", waits);
+    setRead([OURS, OLD], OURS, "1.3.0", { refused: waits, waitsFor: "version" });
     expect(await skerry("watch", "pos", ...flags, "--for", "1s")).toEqual({ code: 3, out: [waits], err: [] });
   },
 );
@@ -239,7 +245,7 @@ test.each([[["--version", "1.3.0"]], [[]]])(
 test("watch fails if the hub refuses what was pushed, or a later commit replaces it", async () => {
   become({ kind: "completed", at: NOW });
   const fault = 'schema: unknown key "soack" (rollouts/pos.yaml:6)';
-  setRead([OURS, OLD], OURS, "1.3.0", fault);
+  setRead([OURS, OLD], OURS, "1.3.0", { refused: fault });
   for (const pushed of [
     ["--commit", OURS],
     ["--version", "1.3.0"],
@@ -262,7 +268,7 @@ test("watch fails if the hub refuses what was pushed, or a later commit replaces
 
 test("watch does not succeed with the last run if the file has changed and starts none", async () => {
   become({ kind: "completed", at: NOW });
-  setRead([OURS, OLD], OURS, "1.3.0", 'schema: unknown key "soack"');
+  setRead([OURS, OLD], OURS, "1.3.0", { refused: 'schema: unknown key "soack"' });
   expect(await skerry("watch", "pos")).toMatchObject({ code: 1, err: [expect.stringContaining("no run starts")] });
 });
 

@@ -18,18 +18,17 @@ async function openFleet() {
     report,
     answer: async (command: string) => (await fleet.skerry(...command.split(" "))).out.join("\n"),
     metrics: () => fleetMetrics(lab.hub.read()),
-    /** The site runs a released agent. */
     async reconnect(times: number, everySeconds: number): Promise<void> {
       for (let count = 0; count < times; count += 1) {
         lab.clock.advance(everySeconds * 1000);
-        await lab.site("s-1").hello({ agent: "0.2.0" });
+        await lab.site("s-1").hello();
         await lab.settle();
       }
     },
   };
 }
 
-test("the hub shows how a site is connected, until another agent reports without saying so", async () => {
+test("the hub shows how a site is connected, until a report says something else", async () => {
   const { report, answer, metrics } = await openFleet();
   const keepalive = { seconds: 280, reason: "learned", wantedSeconds: 600 };
   const network = { transport: "https", proxy: "proxy.shop:3128", keepalive };
@@ -44,8 +43,8 @@ test("the hub shows how a site is connected, until another agent reports without
   );
   expect(JSON.parse(await answer("site ls -o json"))[0].network).toEqual(network);
   expect(metrics()).toContain('skerry_hub_sites_by_transport{transport="https"} 1');
-  await report({ boot: "f".repeat(16) });
-  expect(await answer("site show s-1")).not.toContain("transport");
+  await report({ boot: "f".repeat(16), network: { transport: "websocket", keepalive } });
+  expect(await answer("site show s-1")).not.toMatch(/HTTPS|proxy/);
 });
 
 test("a site that reconnects all the time is named, until it has been calm for 15 minutes", async () => {
@@ -73,8 +72,7 @@ test("neither rare reconnects nor restarts of the hub name a site", async () => 
 });
 
 test("a failed proxy, settings that were given up and a node without images need a person", async () => {
-  const { lab, report, answer } = await openFleet();
-  await lab.site("s-1").hello({ agent: "0.7.0" });
+  const { report, answer } = await openFleet();
   const network = { transport: "websocket", keepalive: { seconds: 45, reason: "default" } };
   const proxyProblem = "the proxy proxy.shop:3128 answers 503";
   await report({ network: { ...network, failedProxy: "proxy.shop:3128", proxyProblem } });

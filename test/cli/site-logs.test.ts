@@ -17,7 +17,7 @@ let fleet: DailyFleet;
 beforeAll(async () => {
   fleet = await dailyFleet();
   const site = fleet.lab.site("s-3");
-  await site.hello({ agent: "0.3.0" });
+  await fleet.lab.site("s-1").hello({ agent: "0.11.0" });
   await fleet.lab.settle();
   site.answerTo = ({ id }) => ({ id, boot: site.boot, logs: { logs: [LOG], more: 0 } });
 });
@@ -47,20 +47,14 @@ test("a site is not asked where the request cannot be audited", async () => {
 });
 
 test.each([
-  ["s-1", "agent 0.2.0 cannot send logs: upgrade it to 0.3.0"],
+  ["s-1", "its agent 0.11.0 is too old: upgrade it to 0.12.0"],
   ["s-4", "the site is offline"],
 ])("%s is not asked: %s", async (site, words) => {
   expect(await logs(site, "till")).toMatchObject({ code: 1, err: [expect.stringContaining(words)] });
   expect(asked(site)).toEqual([]);
 });
 
-test("only an agent that keeps the log of a crash is asked for it", async () => {
-  const before = asked().length;
-  const refusal = "agent 0.3.0 cannot keep the log of a crash: upgrade it to 0.7.0";
-  expect(await logs("s-3", "--crashed")).toMatchObject({ code: 1, err: [expect.stringContaining(refusal)] });
-  expect(asked()).toHaveLength(before);
-  await fleet.lab.site("s-3").hello({ agent: "0.7.0" });
-  await fleet.lab.settle();
+test("--crashed asks for the log of a crash", async () => {
   expect(await logs("s-3", "--crashed")).toMatchObject({ code: 0 });
   expect(asked().at(-1)).toMatchObject({ query: { of: "crashed" } });
 });

@@ -11,9 +11,9 @@ const results = new Map<string, OperationResult>();
 let fleet: DailyFleet;
 beforeAll(async () => {
   fleet = await dailyFleet();
+  await fleet.lab.site("s-1").hello({ agent: "0.11.0" });
   for (const name of ["s-2", "s-3", "s-5"]) {
     const site = fleet.lab.site(name);
-    await site.hello({ agent: "0.4.0" });
     const ready = { words: "it is ready", restarted: { ...TILL, ready: true } };
     site.answerTo = ({ id, what }) => ({
       id,
@@ -49,7 +49,7 @@ test("a site is not asked where the request cannot be audited", async () => {
 });
 
 test.each([
-  ["restart s-1 till", "upgrade it to 0.4.0"],
+  ["restart s-1 till", "upgrade it to 0.12.0"],
   ["restart s-4 till", "the site is offline"],
   ["suspend s-4 --for 1h", "the site is offline"],
   ["suspend s-1 --for soon", "must be a duration"],

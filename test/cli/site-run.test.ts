@@ -15,10 +15,9 @@ const answers = new Map<string, OperationResult[]>();
 let fleet: DailyFleet;
 beforeAll(async () => {
   fleet = await dailyFleet();
-  await fleet.lab.site("s-1").hello({ agent: "0.5.0" });
+  await fleet.lab.site("s-1").hello({ agent: "0.11.0" });
   for (const name of ["s-2", "s-3", "s-5"]) {
     const site = fleet.lab.site(name);
-    await site.hello({ agent: "0.6.0" });
     site.answerTo = ({ id, what }) => ({
       id,
       boot: site.boot,
@@ -50,7 +49,7 @@ test("the command waits for the end, and the audit log has the start and the rea
 });
 
 test.each([
-  ["s-1 pos printer-test", "agent 0.5.0 cannot run actions: upgrade it to 0.6.0"],
+  ["s-1 pos printer-test", "its agent 0.11.0 is too old: upgrade it to 0.12.0"],
   ["s-4 pos printer-test", "the site is offline"],
   ["s-1 pos", "name a site, a bundle and an action"],
   ["s-1 pos printer-test -l ring=shop", "name a site, a bundle and an action"],

@@ -23,7 +23,7 @@ examples:
           page: "https://hub.example.com"
       poll: 30s
       assignKey: assign
-      mqtt: { host: 127.0.0.1, port: 1883 }
+      mqtt: { host: 127.0.0.1, port: 1883, proof: required }
       http: { host: 127.0.0.1, port: 8080, tokenFile: token, hookSecretFile: hook-secret, names: [hub.example.com] }
       tls:
         names: [hub.example.com]

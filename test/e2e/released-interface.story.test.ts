@@ -11,6 +11,17 @@ import { releasedPrograms } from "../support/released-programs.ts";
 /** The record has the figures of a hub's first minute, which a busy machine does not see. */
 const OF_FIRST_MINUTE = /\.heldBy\[]\.figures: (counted|needed|of):number$/;
 
+/** docs/upgrading.md names each of these fields, parameters and codes, and what replaces it. */
+const REMOVED = [
+  /[ .]because\b/,
+  /(?:Site|SiteAnswer|SitesAnswer|sites|groups|\[]|> )\.?(?:: |\.)?(?:conditions?|causes?)\b/,
+  /\.facts(?:: |\.)warnings\b/,
+  /^OpenAPI Event: exactKind$/,
+  /^OpenAPI \/api\/v1\/fleet\/export: (?:\?(?:choice|health|steps|timing|with)|scope|true)$/,
+  /\.networkSettings\.state: agent-too-old$/,
+];
+const REMOVED_COLUMNS = new Set(["condition", "conditions", "cause", "causes", "because"]);
+
 const LONG = { timeout: 900_000 };
 
 const undo = new Undo();
@@ -29,6 +40,22 @@ async function record(): Promise<string> {
   return found.toText();
 }
 
+/** Returns the recorded words of a CSV answer, with its columns where the upgrade steps put them. */
+function afterUpgrade(recorded: string): string {
+  const words = recorded.split(" ");
+  const columns = words
+    .filter((word) => /^\d+=/.test(word))
+    .toSorted((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
+    .map((word) => word.replace(/^\d+=/, ""));
+  const moved = columns.indexOf("site%20state");
+  if (moved !== -1) columns.splice(columns.indexOf("condition"), 1, ...columns.splice(moved, 1));
+  const kept = columns.filter((column) => !REMOVED_COLUMNS.has(column));
+  return [
+    ...kept.map((column, index) => `${index + 1}=${column}`),
+    ...words.filter((word) => !/^\d+=/.test(word)),
+  ].join(" ");
+}
+
 const helps = new Map<string, string>();
 
 /** `skerry` has too many commands to start a process for each. */
@@ -43,16 +70,20 @@ async function presentHelp(fleet: StoredFleet, command: string): Promise<string>
   return helps.get(command) ?? "";
 }
 
-test(`no command, flag, field, column or route of ${PREVIOUS_RELEASE} is gone`, LONG, async () => {
-  const file = join(import.meta.dirname, `../golden/released/${PREVIOUS_RELEASE}-interface.txt`);
-  if (process.env["UPDATE_GOLDEN"] === "1" && !existsSync(file)) writeFileSync(file, await record());
-  const fleet = await openStoredFleet(PREVIOUS_RELEASE, undo, { isClockStopped: true });
-  const present = new Interface();
-  await useFleet(fleet, present);
-  await readHelp((command) => presentHelp(fleet, command), present);
-  const gone = present.lacks(readFileSync(file, "utf8")).filter((word) => !OF_FIRST_MINUTE.test(word));
-  expect(gone).toEqual([]);
-});
+test(
+  `no command, flag, field, column or route of ${PREVIOUS_RELEASE} is gone without an upgrade step`,
+  LONG,
+  async () => {
+    const file = join(import.meta.dirname, `../golden/released/${PREVIOUS_RELEASE}-interface.txt`);
+    if (process.env["UPDATE_GOLDEN"] === "1" && !existsSync(file)) writeFileSync(file, await record());
+    const fleet = await openStoredFleet(PREVIOUS_RELEASE, undo, { isClockStopped: true });
+    const present = new Interface();
+    await useFleet(fleet, present);
+    await readHelp((command) => presentHelp(fleet, command), present);
+    const gone = present.lacks(readFileSync(file, "utf8").replaceAll(/(?<= -o csv\t).*/g, afterUpgrade));
+    expect(gone.filter((word) => ![OF_FIRST_MINUTE, ...REMOVED].some((pattern) => pattern.test(word)))).toEqual([]);
+  },
+);
 
 test("what is renamed, has moved or has another type is gone, and what is new does not matter", () => {
   const [before, after] = [new Interface(), new Interface()];

@@ -69,7 +69,7 @@ export function statusLines(
   const head = headline(entries, status);
   const blocks = [
     lines([
-      ["", { text: `${status.fleet}: ${head.text} ${head.age ?? ""}`.trimEnd(), tone: SIGNS[head.severity].tone }],
+      ["", { text: `${status.fleet}: ${head.text} ${head.age ?? ""}`.trimEnd(), tone: signOf(head.severity).tone }],
       ["", stateCountsText(status)],
     ]),
     lines(cards.flatMap((card) => paragraphsOf(card, now))),
@@ -83,7 +83,7 @@ export function statusLines(
 }
 
 function paragraphsOf(card: StatusEntry, now: number): Paragraph[] {
-  const { mark, tone } = SIGNS[card.severity];
+  const { mark, tone } = signOf(card.severity);
   const indented = (indent: number, texts: readonly string[]): Paragraph[] =>
     texts.map((text) => [" ".repeat(indent), text]);
   const age = ageText(card, now);
@@ -116,7 +116,7 @@ function olderParagraphs(older: readonly StatusEntry[], now: number): Paragraph[
       .slice(0, MAX_OLDER_LINES)
       .map(
         (entry): Paragraph => [
-          `  ${SIGNS[entry.severity].mark} `,
+          `  ${signOf(entry.severity).mark} `,
           `${textOf(entry)}${entry.sites.count === 1 ? `: ${entry.sites.first[0]}` : ""}`,
         ],
       ),
@@ -159,4 +159,9 @@ function bundleRows(rows: readonly BundleStages[], now: number): Cell[][] {
       toned(next === null ? way : `${way}; ${next}`, stageLabel(leading).tone),
     ];
   });
+}
+
+/** A later hub may have a severity that this program does not know. */
+function signOf(severity: Severity): (typeof SIGNS)[Severity] {
+  return SIGNS[severity] ?? SIGNS.warning;
 }

@@ -43,7 +43,7 @@ const EXIT_CODES: Readonly<Record<RunPhase, number>> = {
 
 /** A conflict with another bundle does not pause the run, but only a person can end it. */
 function exitCodeOf(run: RunView): number {
-  return run.phase === "rolling" && verdictOf(run).hasFailed ? 1 : EXIT_CODES[run.phase];
+  return run.phase === "rolling" && verdictOf(run).hasFailed ? 1 : (EXIT_CODES[run.phase] ?? 1);
 }
 
 interface StatusOptions extends HubOptions, PushedOptions, OutputOption {

@@ -91,10 +91,10 @@ test("a role for some sites cannot revert others that an earlier run of the vers
 test("a role for some sites is not told why another team has stopped the version", async () => {
   await lab.pass(15);
   lab.publish(2);
-  const forRing = (ring: string) =>
-    `kind: Rollout/v1\nbundle: pos\nversion: 1.1.0\nsites: { ring: ${ring} }\nwaves: []\n`;
+  const forRing = (ring: string) => `kind: Rollout/v1\nbundle: pos\nversion: 1.1.0\nsites: { ring: ${ring} }\n`;
   const ours = `${forRing("lab")}waves: [{ name: all, soak: 1h }]\n`;
-  lab.repository.commit("main", { "rollouts/pos.yaml": ours, "rollouts/theirs.yaml": forRing("shop") }, "deploy");
+  const theirs = `${forRing("shop")}waves: []\n`;
+  lab.repository.commit("main", { "rollouts/pos.yaml": ours, "rollouts/theirs.yaml": theirs }, "deploy");
   await lab.pass(25);
   await lab.hub.act({ run: "theirs-1", verb: "revert", who: "eve", reason: "our takeover is off" });
   await lab.pass(5);

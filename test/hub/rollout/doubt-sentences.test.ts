@@ -20,7 +20,7 @@ it.each<[string, RunStatus, RegExp]>([
   [
     "harm is not compared if there are no other sites",
     { ...HARMED, harm: { bundle: "dns", others: { unhealthy: 0, of: 0 } } },
-    /at 2 of 4 sites in wave "lab" since their update to the version\. This concerns/,
+    /at 2 of 4 sites in wave "lab" since their update to the version\. The hub has too little history[^.]*\. This concerns/,
   ],
   [
     "a pause for harm names the harmed bundle",

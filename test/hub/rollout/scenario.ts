@@ -261,7 +261,9 @@ export class Scenario {
     const unhealthy = deploymentName(name);
     const digest = shortDigest(this.#newestTarget().version);
     this.#causes.set(`${id} ${digest}`, late === undefined ? { unhealthy } : { unhealthy, isLate: true });
-    this.hub.fleet.set(id, this.#withCauses(this.hub.member(id)));
+    const member = this.hub.member(id);
+    const refusals = [{ bundle: "pos", digest, words: unhealthyVerdict(name).reason }];
+    this.hub.fleet.set(id, this.#withCauses({ ...member, site: { ...member.site, refusals } }));
   }
 
   #prepared([id = "", code]: string[]): void {

@@ -163,8 +163,8 @@ test("the headline does not call a version paused that goes on in another rollou
 test("a failed run counts the sites of all rollouts that have its version, also offline ones", async () => {
   const lab = await ShopLab.running();
   lab.site("s-1").sick.add("1.1.0");
-  await lab.push({ shops: twoRollouts({ waves: undefined }).shops });
-  await lab.push(twoRollouts({ waves: undefined }));
+  await lab.push({ shops: twoRollouts({ waves: [] }).shops });
+  await lab.push(twoRollouts({ waves: [] }));
   await lab.disconnect("s-2");
   expect(lab.view("lab-1")?.words).toContain("In all rollouts, 1.1.0 runs at 3 sites, of which 1 is offline.");
 });

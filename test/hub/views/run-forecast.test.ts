@@ -74,7 +74,10 @@ test("a freeze delays the run until its end, and one without an end needs a pers
 test.each([
   [waves("approve: 1"), 'needs an approval of wave "lab"'],
   ["lane: emergency", "needs an approval"],
-  ['windows: [{ cron: "0 0 30 2 *", for: 1h, zone: UTC }]', 'has too few sites in wave "rest" whose window ever opens'],
+  [
+    'waves: []\nwindows: [{ cron: "0 0 30 2 *", for: 1h, zone: UTC }]',
+    'has too few sites in wave "rest" whose window ever opens',
+  ],
 ])("with %s, neither the plan nor the run gives a time", async (settings, wait) => {
   const expected = `The run ${wait}, so the time of its end is not known.`;
   expect(await planned(settings)).toBe(expected);

@@ -9,7 +9,8 @@ import type { BehindReason, Standing } from "../../../hub/rollout/status/standin
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";
 import type { RunStatus } from "../../../shared/api/run-status.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { BlockedVersion } from "../../../shared/messages/blocked.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import { rootDocument } from "../../support/fleet.ts";
 import { outlookOf } from "../rollout/outlook.ts";
@@ -36,7 +37,15 @@ export function snapshotOf(more: Partial<Snapshot> = {}): Snapshot {
 export function siteOf(
   id: string,
   item: Partial<ReportItem> = {},
-  more: { site?: Partial<Site>; assigned?: number; run?: string; labels?: Record<string, string>; now?: number } = {},
+  more: {
+    site?: Partial<Site>;
+    assigned?: number;
+    /** Says why the site does not start the assigned version. */
+    blocked?: Pick<BlockedVersion, "reason" | "message" | "until">;
+    run?: string;
+    labels?: Record<string, string>;
+    now?: number;
+  } = {},
 ): FleetMember {
   const { now = NOW } = more;
   const at = now - 1000;
@@ -44,7 +53,9 @@ export function siteOf(
   const objects = { total: 12, healthy: 12, drifted: 0 };
   const body = reportOf({ since, healthyFor: 3600, objects, ...item }, [1, 1]);
   const member = memberOf(id, more.labels ?? {});
-  const { assigned } = more;
+  const { assigned, blocked } = more;
+  if (blocked !== undefined)
+    body.blocked = [{ bundle: "pos", digest: shortenDigest(targetOf(assigned ?? 1).digest), ...blocked }];
   return {
     ...member,
     site: { ...member.site, heardAt: at, presence: "online", report: { body, at }, event: 7, ...more.site },

@@ -8,6 +8,7 @@ import { siteRows } from "../../../hub/views/sites/site-list.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
 import { groupOfSite } from "../../../shared/findings/state-groups.ts";
+import { asWaitingOn, type BlockedVersion } from "../../../shared/messages/blocked.ts";
 import type { SiteEvent } from "../../../shared/messages/event.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import { byKind } from "../alerts/by-kind.ts";
@@ -83,23 +84,34 @@ describe("a refused version", () => {
 });
 
 describe("a site that does not start its assignment", () => {
-  const blocked = (waitingOn: string, more = {}) => siteOf("s-1", { waitingOn, ...more }, { assigned: 2 });
-  const delay = "the signed pace lets this site start at 2026-11-09T08:00:00Z";
+  const blocked = (block: Pick<BlockedVersion, "reason" | "message" | "until">, more = {}) =>
+    siteOf("s-1", { waitingOn: asWaitingOn(block), ...more }, { assigned: 2, blocked: block });
+  const until = "2026-11-09T08:00:00Z";
+  const delay = `the signed pace lets this site start at ${until}`;
 
   test("is no problem while it waits for its signed delay, unless what it runs is not healthy", () => {
     const waiting = { group: "moving", cause: `starts the update of pos later: ${delay}`, alerts: [] };
-    expect(shown(blocked(`rushed: ${delay}`))).toMatchObject(waiting);
-    const sick = blocked(`rushed: ${delay}`, { objects: { total: 2, healthy: 1, drifted: 0 } });
+    expect(shown(blocked({ reason: "rushed", message: delay, until }))).toMatchObject(waiting);
+    const sick = blocked(
+      { reason: "rushed", message: delay, until },
+      { objects: { total: 2, healthy: 1, drifted: 0 } },
+    );
     expect(shown(sick)).toMatchObject({ group: "unhealthy", cause: "pos is not healthy", alerts: ["stuck"] });
   });
 
   test("names the bundle that it waits for", () => {
     const cause = "has not started the update of pos: needs db 2.0.0 or newer";
-    expect(shown(blocked("requires: needs db 2.0.0 or newer"))).toMatchObject({ group: "moving", cause });
+    expect(shown(blocked({ reason: "requires", message: "needs db 2.0.0 or newer" }))).toMatchObject({
+      group: "moving",
+      cause,
+    });
   });
 
   test("has failed if the version failed there before another one did", () => {
-    const member = blocked("failed-before", { state: "reverted", failed: { digest: short(3), code: "kube" } });
+    const member = blocked(
+      { reason: "failed-before" },
+      { state: "reverted", failed: { digest: short(3), code: "kube" } },
+    );
     expect(shown(member)).toMatchObject({ group: "failed", cause: expect.stringContaining("failed here before") });
   });
 });

@@ -48,7 +48,7 @@ test("all views agree that a stopped production run needs a person, even during 
   expect(lab.view("production-2")).toMatchObject({
     verdict,
     blockers,
-    heldBy: [{ reason: "freeze" }, { reason: "stopped" }],
+    heldBy: [{ reason: "freeze" }, { reason: "stopped" }, { reason: "soaking" }],
   });
   expect(lab.attention()).toMatchObject([
     { key: "run-failed production-2", severity: "error" },

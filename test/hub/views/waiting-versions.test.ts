@@ -50,7 +50,9 @@ test("the merge's status names the version that waits, and ends when it has star
 test("a person is called only if no job has started the version for hours", async () => {
   const lab = await ShopLab.running();
   await push(lab, "1.0.0", "1.1.0");
-  expect(lab.attention()).toEqual([]);
+  lab.clock.advance(HOUR);
+  await lab.pass(30);
+  expect([courseOf(lab)?.state, lab.attention()]).toEqual(["completed", []]);
   lab.clock.advance(4 * HOUR);
   await lab.pass(15);
   expect(JSON.stringify(lab.attention())).toContain("No job has started pos 1.1.0");
@@ -81,7 +83,7 @@ test("offline sites are no trouble, but do not hold newer versions back for ever
   const lab = await ShopLab.running();
   await push(lab, "1.1.0");
   for (const id of ["s-2", "s-3", "s-4"]) await lab.disconnect(id);
-  await lab.ask("promote", "pos-2");
+  await lab.hub.act({ run: "pos-2", verb: "promote", wave: "first", ...BY_ADA });
   await lab.pass(15);
   expect(courseOf(lab)).toMatchObject({ state: "going" });
   lab.clock.advance(4 * 24 * HOUR);

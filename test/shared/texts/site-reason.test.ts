@@ -1,20 +1,25 @@
 import { expect, it } from "vitest";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import type { BlockReason } from "../../../shared/messages/blocked.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import { isPresentFailure } from "../../../shared/texts/labels.ts";
 import { digestOf } from "../../hub/rollout/samples.ts";
 import { siteOf, snapshotOf } from "../../hub/views/sample.ts";
 import { detailsOf } from "../../hub/views/shown.ts";
 
-function reasons(item: Partial<ReportItem>, assigned: number): string[] {
+function reasons(item: Partial<ReportItem>, assigned: number, reason?: BlockReason): string[] {
   const digest = digestOf(2).slice(0, 32);
   const site = { refusals: [{ bundle: "pos", digest, words: "CrashLoopBackOff" }] };
-  const member = siteOf("s-1", { failed: { digest, code: "unhealthy" }, ...item }, { site, assigned });
+  const member = siteOf(
+    "s-1",
+    { failed: { digest, code: "unhealthy" }, ...item },
+    { site, assigned, ...(reason && { blocked: { reason } }) },
+  );
   return fleetView(snapshotOf({ members: [member] })).sites.flatMap(detailsOf);
 }
 
 it("names the cause of a failure, until the site should run another version", () => {
-  expect(reasons({ state: "reverted", waitingOn: "failed-before" }, 2)).toEqual([
+  expect(reasons({ state: "reverted", waitingOn: "failed-before" }, 2, "failed-before")).toEqual([
     expect.stringMatching(/^has rolled back from pos .*CrashLoopBackOff$/),
   ]);
   expect(reasons({ state: "reverted" }, 1)).toEqual([]);
@@ -22,7 +27,7 @@ it("names the cause of a failure, until the site should run another version", ()
 });
 
 it("has sentences in place of codes", () => {
-  expect(reasons({ waitingOn: "not-on-disk" }, 3)).toEqual([
+  expect(reasons({ waitingOn: "not-on-disk" }, 3, "not-on-disk")).toEqual([
     "has not started the update of pos: not all of its files are downloaded and verified yet",
   ]);
   const failed = { digest: digestOf(3).slice(0, 32), code: "kube" as const };

@@ -3,7 +3,7 @@ import { TrapSearch } from "./traps.ts";
 
 test("no order of merges, reverts and pauses holds a fix back, or keeps a change from the sites", () => {
   const seen = new Set<string>();
-  for (let seed = 1; seed <= 30; seed += 1) {
+  for (let seed = 1; seed <= 35; seed += 1) {
     const search = new TrapSearch(seed);
     search.play();
     for (const each of search.seen) seen.add(each);
