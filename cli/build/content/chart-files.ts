@@ -17,7 +17,7 @@ const CHART_MAX_BYTES = 64 * 1024 * 1024;
 const MAX_NESTED_ARCHIVES = 8;
 const TAR_BLOCK = 512;
 const PARSED_BY_HELM = /\/(?:Chart|requirements|values|crds\/.*)\.(?:ya?ml|lock)$/;
-const WANTED = /\/templates\/|\.tgz$|\/(?:Chart|requirements)\.yaml$/;
+const WANTED = /\/templates\/|\.tgz$|\/(?:Chart|requirements)\.(?:yaml|lock)$/;
 
 /** `path` is a folder or an archive, relative to the top of the repository. */
 export async function readChartFiles(bundle: BundleFolder, path: string): Promise<ChartFiles> {

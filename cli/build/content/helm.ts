@@ -35,6 +35,7 @@ import type { ObjectFile } from "./manifests.ts";
 import { findTool, runTool, versionOf } from "./run-tool.ts";
 import { siteGroups } from "./site-groups.ts";
 import { sharedValues } from "./source-paths.ts";
+import { staleSubcharts } from "./stale-subcharts.ts";
 import { parseToolOutput, splitDocuments, stderrLines, toolError } from "./tool-output.ts";
 import { findVariants, type Rendering, type Variant } from "./variants.ts";
 import { type Workspace, withWorkspace } from "./workspace.ts";
@@ -99,7 +100,8 @@ export async function renderHelm(
       secretVariables,
     };
     const [renderings, trials, outputs]: [Rendering[], ChartTrial[], ConvertedHooks[]] = [[], [], []];
-    const faults: AppError[] = [];
+    const isCommitted = typeof content.chart === "string" && content.git === undefined;
+    const faults = isCommitted ? staleSubcharts(templates, posix.join(bundle.path, path)) : [];
     const names = [...Object.keys(variables), ...secretVariables];
     for (const { folder, selectors, values } of valuesByGroup(content, where("/overlays"))) {
       const { output, generated } = await templateTwice(chart, values);
@@ -121,7 +123,6 @@ export async function renderHelm(
         .map((file) => guarded.files[trial.files.indexOf(file)] ?? file);
       // A committed chart only gets a warning, because its text can be corrected and released
       // bundles depend on its result.
-      const isCommitted = typeof content.chart === "string" && content.git === undefined;
       if (isCommitted) warnings.push(...kept.flatMap((file) => doubleDollarWarnings(file, names)));
       const files = isCommitted ? kept : kept.map((file) => keepDoubleDollars(file, names));
       renderings.push({

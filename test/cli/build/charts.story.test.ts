@@ -19,6 +19,19 @@ const golden = (name: string) => readFileSync(new URL(`../../golden/sops/${name}
 
 const { build, renderFor } = useChartFleet(SITES, ROOT_YAML.replace("[shop]", "[shop, office]"));
 
+test("a dependency that was raised without its copy in charts/ is refused", async () => {
+  const needing = (version: string): Record<string, string> => ({
+    ...chart(configMap("a: b"), ""),
+    "chart/Chart.yaml": `apiVersion: v2\nname: pos\nversion: 1.0.0\ndependencies: [{ name: db, version: ${version}, repository: "https://charts.example" }]\n`,
+    "chart/charts/db/Chart.yaml": "apiVersion: v2\nname: db\nversion: 1.0.0\n",
+  });
+  expect(await build(needing("1.0.0"))).toMatchObject({ code: 0, err: [] });
+  expect(await build(needing("2.0.0"))).toMatchObject({
+    code: 1,
+    err: [expect.stringMatching(/depends on db 2\.0\.0, but .* has 1\.0\.0.*helm dependency update/)],
+  });
+});
+
 describe("a variable in the values of a chart", () => {
   const variables = `variables:
   STORE: { label: store, default: none }
