@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { closestMatch } from "../../shared/closest-match.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type ParsedBundle, readBundle } from "../build/build-bundle.ts";
@@ -114,8 +115,10 @@ async function movesOfPolicies(
 async function replaceInManifests(start: Draft, bundle: ParsedBundle, image: string, moves: Moves): Promise<Draft> {
   const { source } = bundle;
   const hasTag = source.images.some(({ name, tag }) => tag !== undefined && isSameRepository(name, image));
-  if (source.content.by !== "manifests" || source.content.git !== undefined || hasTag) return start;
-  const files = await filesAt(start.folder, start.treeish, `${start.path}/`);
+  const own = source.content.by === "helm" ? source.content.others : source.content;
+  if (own?.by !== "manifests" || own.git !== undefined || hasTag) return start;
+  const folder = source.content.by === "helm" ? posix.join(start.path, own.folder) : start.path;
+  const files = await filesAt(start.folder, start.treeish, posix.join(folder, "/"));
   const manifests = files.filter(({ path }) => /\.(?:ya?ml|json)$/.test(path));
   const uses = usesOf(bundle, image);
   // The image may also appear outside a container, as in a ConfigMap. There it follows its release

@@ -1,4 +1,5 @@
-import { expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { configMap, useBuildTools } from "../build/chart-fleet.ts";
 import { startFakeRegistry } from "../build/fake-registry.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, releaseFleet, SIGNAGE_YAML } from "./release-fleet.ts";
@@ -53,6 +54,25 @@ test("a tag that cannot be edited where it stands goes into bundle.yaml", async 
   await fleet.ok("release", "pos", "--image", `${till}:1.10`, ...ADA);
   expect(fleet.read("bundles/pos/bundle.yaml")).toContain('tag: "1.10" }');
   expect(fleet.newest().images).toMatchObject([{ digest: digest("a1") }]);
+});
+
+describe("in a bundle with a chart", () => {
+  useBuildTools();
+
+  test("--image edits the bundle's own manifests, so that a later edit of them is released", async () => {
+    const [fleet, { till, tags }] = await Promise.all([releaseFleet(), registryOfTills()]);
+    tags.set("till:1.1.0", digest("a1")).set("till:2.0.0", digest("b2"));
+    const content = "content: { helm: db, namespace: shop, manifests: manifests }";
+    await fleet.write("bundles/pos/bundle.yaml", BUNDLE_YAML.replace(/^content:.*/m, content));
+    await fleet.write("bundles/pos/db/Chart.yaml", "apiVersion: v2\nname: db\nversion: 1.0.0\n");
+    await fleet.write("bundles/pos/db/templates/map.yaml", configMap("a: b", "db"));
+    await fleet.write(TILL, withImages(`${till}:1.0.0`));
+    await fleet.ok("release", "pos", "--image", `${till}:1.1.0`, ...ADA);
+    expect(fleet.pushed("main", TILL)).toBe(withImages(`${till}:1.1.0`));
+    await fleet.write(TILL, withImages(`${till}:2.0.0`));
+    await fleet.ok("release", "pos", ...ADA);
+    expect(fleet.newest().images).toMatchObject([{ digest: digest("b2") }]);
+  });
 });
 
 /** One Deployment with a container for each image. */
