@@ -21,7 +21,7 @@ const { build, renderFor } = useChartFleet(SITES, ROOT_YAML.replace("[shop]", "[
 
 test("a dependency that was raised without its copy in charts/ is refused", async () => {
   const needing = (version: string): Record<string, string> => ({
-    ...chart(configMap("a: b"), ""),
+    ...chart(configMap("a: {{ .Values.a }}"), "a: b\n"),
     "chart/Chart.yaml": `apiVersion: v2\nname: pos\nversion: 1.0.0\ndependencies: [{ name: db, version: ${version}, repository: "https://charts.example" }]\n`,
     "chart/charts/db/Chart.yaml": "apiVersion: v2\nname: db\nversion: 1.0.0\n",
   });
