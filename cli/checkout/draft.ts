@@ -49,6 +49,11 @@ export async function withoutUnreadFiles(draft: Draft, commit: string): Promise<
   return { ...draft, treeish, leftOut };
 }
 
+/** Returns paths that cover the draft's changes. It asks Git only if the draft leaves files out. */
+export async function pathsToCommit(checkout: Checkout, draft: Draft): Promise<readonly string[]> {
+  return draft.leftOut.length === 0 ? draft.paths : await changedSources(checkout, draft);
+}
+
 /** Returns the draft's files that differ on disk from the last commit. */
 export async function changedSources(checkout: Checkout, { paths, leftOut }: Draft): Promise<string[]> {
   const skipped = new Set(leftOut);

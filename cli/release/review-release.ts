@@ -8,7 +8,7 @@ import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import { lineEndingWarnings } from "../build/checks/work-tree.ts";
 import { requireDelegation } from "../build/history-position.ts";
-import { changedSources } from "../checkout/draft.ts";
+import { pathsToCommit } from "../checkout/draft.ts";
 import { editYaml, withVersion } from "../checkout/edit-yaml.ts";
 import { printNextRoot, rootPaths } from "../checkout/extend-root.ts";
 import { rolloutRule } from "../checkout/half-signed.ts";
@@ -129,7 +129,7 @@ function printVersion({ context, dryRun }: SigningContext, plan: ReleasePlan, re
 async function printRollouts(signing: SigningContext, plan: ReleasePlan, { toSign }: ReleaseReview): Promise<void> {
   const { context } = signing;
   const { version, draft } = plan;
-  const sources = await changedSources(signing.checkout, draft);
+  const sources = await pathsToCommit(signing.checkout, draft);
   await printCommit(signing, [...sources, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits);
   for (const rollout of plan.outdated) {
     const { file, deployed, written } = rollout;

@@ -7,7 +7,7 @@ import { buildBundle } from "../build/build-bundle.ts";
 import { combineErrors } from "../build/error-list.ts";
 import { type StagedBundle, stageBundle } from "../build/staged-bundle.ts";
 import type { Checkout } from "../checkout/checkout.ts";
-import { changedSources, type Draft, saveDraft } from "../checkout/draft.ts";
+import { type Draft, pathsToCommit, saveDraft } from "../checkout/draft.ts";
 import { signNextRoot } from "../checkout/extend-root.ts";
 import { halfSigned, rolloutRule, signaturesPath } from "../checkout/half-signed.ts";
 import { type MissingSigners, missingSigners, waitsForSigner } from "../checkout/own-keys.ts";
@@ -152,7 +152,7 @@ async function commitSources(
   const { name, version, root, draft, newDelegation } = plan;
   if (newDelegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);
   await saveDraft(draft, context.journal);
-  await checkout.commit(await changedSources(checkout, draft), `${verb} ${name} ${version}`, author);
+  await checkout.commit(await pathsToCommit(checkout, draft), `${verb} ${name} ${version}`, author);
   await requireUnchangedFiles(signing, plan);
   if (newDelegation !== null)
     await signNextRoot(signing, root, newDelegation, withRights(command, plan), plan.secondKey);
@@ -178,7 +178,7 @@ async function noteUntouchedFiles(
   }
   const paths = rollouts.filter((rollout) => !toSign.includes(rollout)).map(({ file }) => file);
   // Some settings, such as `cosign`, are not part of a version, but other clones need them too.
-  if (isPublished && toSign.length === 0) paths.push(...(await changedSources(checkout, draft)));
+  if (isPublished && toSign.length === 0) paths.push(...(await pathsToCommit(checkout, draft)));
   const uncommitted = paths.length === 0 ? [] : await checkout.changedFiles(paths);
   context.printNotes(
     "warning",

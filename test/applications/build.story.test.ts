@@ -23,7 +23,9 @@ const WITH_LOOKUP: ReadonlySet<string> = new Set(["influxdb", "kube-prometheus-s
 /** An ordinary application must not roll back when the link of its shop drops. */
 const WITH_HUB_CHECK: ReadonlySet<string> = new Set([
   "cert-manager",
+  "home-assistant",
   "ingress-nginx",
+  "k3s-helmchart",
   "kube-prometheus-stack",
   "metrics-server",
   "traefik",

@@ -46,7 +46,7 @@ describe("show", () => {
     expect(published).toContain("version    pos@1.4.2 1.1, published");
     expect(published).toContain("signed by  ada, bob (root 1 requires 2)");
     expect(published.join("\n")).toMatch(/^commit {5}[0-9a-f]{40} bundles\/pos of \//m);
-    expect(published).toContain("file       00-deployment-till.json (359 bytes)");
+    expect(published).toContain("file       00-deployment-till.json (413 bytes)");
     const built = (await fleet.skerry("bundle", "show", "pos@1.5.0")).out;
     expect(built).toContain("version    pos@1.5.0 1.2, built");
     expect(built).toEqual(expect.arrayContaining(["floor      1.4.2", "from       1.4.2"]));
@@ -76,12 +76,13 @@ test("render prints the objects of a site, with the values of its record", async
   });
   await fleet.skerry("site", "sign", "../site.yaml", "--key", "../ada");
   const metadata = { labels: { "skerry.dev/bundle": "pos" }, name: "till", namespace: "shop" };
+  const annotations = { "skerry.dev/restart-on-change": "true" };
   const labels = { app: "till" };
   const containers = [{ image: `registry.example.com/till:1.4.2@sha256:${"a1".repeat(32)}`, name: "till" }];
   const template = { metadata: { labels }, spec: { containers } };
   const spec = { replicas: 2, selector: { matchLabels: labels }, template };
   const objects = [
-    { apiVersion: "apps/v1", kind: "Deployment", metadata, spec },
+    { apiVersion: "apps/v1", kind: "Deployment", metadata: { annotations, ...metadata }, spec },
     { apiVersion: "v1", data: { greeting: "yes" }, kind: "ConfigMap", metadata },
   ];
   const out = objects.map((object) => JSON.stringify(object));

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { RolloutList } from "../../shared/api/fleet.ts";
 import { asAdvised } from "../cli/apply/team.ts";
+import { serveComments } from "../cli/release/comment-server.ts";
 import { type JobFleet, type JobResult, RUNNERS } from "../cli/release/pipeline-runner.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { Undo } from "../lab/demo/undo.ts";
@@ -40,7 +41,9 @@ const onMain = (file: string): string => host.origin.git("show", `main:${file}`)
 const versionIn = (rollout: string): string | undefined =>
   /^version: (.*)/m.exec(onMain(`rollouts/${rollout}.yaml`))?.[1];
 
-function pipelineOf(kind: keyof typeof RUNNERS) {
+async function pipelineOf(kind: keyof typeof RUNNERS) {
+  const api = await serveComments(kind, []);
+  const env = { CI_API_V4_URL: `${api}/api/v4`, GITHUB_API_URL: api };
   const fleet: JobFleet = {
     origin: stage.fleet.bare,
     read: onMain,
@@ -53,8 +56,13 @@ function pipelineOf(kind: keyof typeof RUNNERS) {
   const job = (name: "release" | "catch-up", token = readFileSync(join(stage.dir, "token"), "utf8")) => {
     const logins = { SKERRY_PUSH_KEY: "deploy key", SKERRY_PUSH_TOKEN: "push-token", SKERRY_TOKEN: token };
     const key = readFileSync(join(stage.fleet.keys, "pos"), "utf8").trim();
-    const set = { ...logins, SKERRY_PACKAGE: "https://example.com/skerry.tgz", SKERRY_RELEASE_KEY: key };
-    return RUNNERS[kind](fleet, { name, set });
+    const set = {
+      ...logins,
+      SKERRY_COMMENT_TOKEN: "comment-token",
+      SKERRY_PACKAGE: "https://example.com/skerry.tgz",
+      SKERRY_RELEASE_KEY: key,
+    };
+    return RUNNERS[kind](fleet, { name, set, env });
   };
   const passes = async (result: Promise<JobResult>): Promise<string> => {
     const { passed, log } = await result;
@@ -131,7 +139,7 @@ const becomes = (rollout: string, state: object): Promise<unknown> =>
 /** The test cannot wait for an hour, so a person ends the soak. */
 async function finishRun(rollout: string): Promise<void> {
   await becomes(rollout, { step: "soaking" });
-  await skerry("rollout", "promote", rollout, "--reason", "the test cannot wait");
+  await skerry("rollout", "promote", rollout, "--wave", "first", "--reason", "the test cannot wait");
   await becomes(rollout, { phase: "completed" });
 }
 
@@ -141,7 +149,7 @@ async function setHubAhead(ms: number): Promise<void> {
 }
 
 test("with `after`, production finishes its run while staging gets each merge", LONG, async () => {
-  const { merge, schedule, job } = pipelineOf("gitlab");
+  const { merge, schedule, job } = await pipelineOf("gitlab");
   const rollouts = {
     "team-b-staging": "sites: { env: staging }",
     "team-b": "sites: { env: prod }\nafter: [{ rollout: team-b-staging }]",
@@ -181,7 +189,7 @@ test("with `after`, production finishes its run while staging gets each merge", 
 });
 
 test("a team that merges all the time reaches its shops, and no fix or revert waits", LONG, async () => {
-  const { merge, schedule, job } = pipelineOf("github");
+  const { merge, schedule, job } = await pipelineOf("github");
   const [shops, change] = [(name: string) => shopsWith("team-a", name), (name: string) => write("team-a", name)];
   await merge((clone) => [addApplication(clone, "team-a", { "team-a": "sites: {}" }), till("well")(clone)]);
   await finishRun("team-a");
@@ -206,7 +214,6 @@ test("a team that merges all the time reaches its shops, and no fix or revert wa
   await waitFor(async () => expect(await skerry("fleet", "status")).toMatch(/1\.0\.3 waits.*skerry revert/s), SLOWLY);
   await schedule();
   await skerry("plan", "--exit-code");
-  console.log(plan.text, await skerry("fleet", "status"));
 
   // The revert of a change that only waits leaves the run alone.
   const { id } = (await runOf("team-a")) ?? {};
@@ -241,7 +248,6 @@ test("a team that merges all the time reaches its shops, and no fix or revert wa
   await merge(till("stuck"));
   await finishRun("team-a");
   await schedule();
-  await skerry("fleet", "status");
   await becomes("team-a", { phase: "paused" });
   await merge((clone) => [till("mended")(clone), change("h")(clone)]);
   await reaches("team-a", "h", 1);

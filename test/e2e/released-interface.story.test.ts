@@ -9,7 +9,7 @@ import { readHelp, useFleet } from "../lab/released/use-interface.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
 
 /** The record has the figures of a hub's first minute, which a busy machine does not see. */
-const OF_FIRST_MINUTE = /\.heldBy\[]\.figures: (counted|needed|of):number$/;
+const OF_FIRST_MINUTE = /(?:\.heldBy\[]\.figures: (?:counted|needed|of)|\.waves\[]\.counts: pending):number$/;
 
 /** docs/upgrading.md names each of these fields, parameters and codes, and what replaces it. */
 const REMOVED = [

@@ -160,6 +160,8 @@ site: { offlineAfter: 30s, reportEvery: 10s }
 offlineAtMost: 100%
 `,
   );
+  await story.run("git add rollouts/agent.yaml");
+  await story.run("git commit --quiet --message Waves");
   const first = await story.fleet.run("skerry release agent --delegate --second-key ../bob.pub");
   expect(first.err).toMatch(/^threshold: /m);
   renameSync(join(dir, "bob"), join(dir, KEYS, "bob"));

@@ -87,6 +87,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/commands/plan.ts": "the comment for a pull request, which the next job writes again",
   "cli/publish/write-drive.ts": "temporary files",
   "cli/git/hooks.ts": "temporary files",
+  "cli/git/silence-watch.ts": "temporary files",
   "cli/git/write-commit.ts": "temporary files",
   "cli/import/convert/kept.ts": "temporary files",
   "cli/build/content/helm.ts": "temporary files",

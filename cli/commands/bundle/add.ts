@@ -10,7 +10,7 @@ import { shellLine } from "../../../shared/shell-line.ts";
 import { readBundle } from "../../build/build-bundle.ts";
 import { checkPlainSecrets } from "../../build/checks/plain-secrets.ts";
 import { combineErrors, ErrorList } from "../../build/error-list.ts";
-import { changedSources, type Draft, saveDraft } from "../../checkout/draft.ts";
+import { type Draft, pathsToCommit, saveDraft } from "../../checkout/draft.ts";
 import {
   delegationToAdd,
   namespacesOf,
@@ -111,7 +111,7 @@ export function bundleAddCommand(context: CliContext): Command {
     for (const { name, draft, hasDownloads } of bundles) {
       if (keepsSites(name))
         context.print(`the sites of ${name} stay the same; --selector adds others, and --selector '' all`);
-      const sources = await changedSources(checkout, draft);
+      const sources = await pathsToCommit(checkout, draft);
       await printCommit(signing, [...sources, ...ROOT_PATHS], hasDownloads ? draft.edits : undefined);
     }
     await requireNoDraftEdits(signing, changes);
@@ -127,7 +127,7 @@ export function bundleAddCommand(context: CliContext): Command {
     // Other signers need the manifests to arrive at the same roots.
     for (const { name, draft, hasDownloads } of bundles) {
       if (hasDownloads) await saveDraft(draft, context.journal);
-      await checkout.commit(await changedSources(checkout, draft), `Add ${name}`);
+      await checkout.commit(await pathsToCommit(checkout, draft), `Add ${name}`);
     }
     for (const { name, delegation, root } of bundles) {
       if (delegation !== null) await signNextRoot(signing, root, delegation, again);

@@ -227,10 +227,13 @@ function checkSignedConditions({ owner, site: { member, item }, facts: { hub, no
 function revisionFor(applicant: Applicant): Revision {
   const { owner, site, facts, retry, begun } = applicant;
   const { run } = owner;
-  const closesAt = begun === undefined ? windowClosesAt(applicant) : null;
+  const record = begun?.record ?? recordToStartWith(applicant);
+  // A site may have the version before it is assigned, for example from a USB drive.
+  const hasIt = !applicant.isAskedAgain && hasBegun(site.item, { ...run.target, record });
+  const closesAt = begun === undefined && !hasIt ? windowClosesAt(applicant) : null;
   return {
     target: run.target,
-    record: begun?.record ?? recordToStartWith(applicant),
+    record,
     run: run.id,
     mayStart: true,
     mayGoDown: mayGoDown(run, site, facts),

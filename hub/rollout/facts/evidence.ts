@@ -51,7 +51,10 @@ export function isUpdating({ state }: ReportItem): boolean {
 }
 
 /** Returns true if the site runs the assigned revision, is installing it, or has tried it. */
-export function hasBegun(item: ReportItem | undefined, assigned: Assigned): boolean {
+export function hasBegun(
+  item: ReportItem | undefined,
+  assigned: Pick<Assigned, "digest" | "values" | "record">,
+): boolean {
   return item !== undefined && (isReportOf(item, assigned) || failureOf(item, assigned) !== null);
 }
 

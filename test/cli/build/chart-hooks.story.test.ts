@@ -50,7 +50,7 @@ describe("hooks for install and upgrade", () => {
       "Job seed",
     ]);
     const annotations = built.objects.flatMap(({ metadata }) => metadata["annotations"] ?? []);
-    expect(annotations).toEqual([{ team: "till" }]);
+    expect(annotations).toEqual([{ "skerry.dev/restart-on-change": "true" }, { team: "till" }]);
   });
 
   test("that run after the other objects need agents of 0.4.0", async () => {

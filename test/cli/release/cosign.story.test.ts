@@ -56,6 +56,7 @@ describe("with the real cosign", () => {
       TILL_YAML.replace(/ {8}- name: till\n.*\n/, containers.join("")),
     );
     await fleet.write("bundles/pos/cosign.pub", lab.publicKey);
+    fleet.commit("Add the public key");
     const run = async (rules: object[], args: string[], env = lab.env) => {
       await fleet.write("bundles/pos/bundle.yaml", source(...rules));
       const lines: string[] = [];

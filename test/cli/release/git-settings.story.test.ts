@@ -64,6 +64,7 @@ describe("the case of names", () => {
     await fleet.write("bundles/pos/README.md", "one\n");
     skip(existsSync(join(fleet.folder, "bundles/pos/readme.md")), "this file system ignores the case of names");
     await fleet.write("bundles/pos/readme.md", "two\n");
+    fleet.commit("Describe the bundle");
     expect((await fleet.skerry(...RELEASE)).err).toEqual([
       expect.stringContaining("bundles/pos/README.md and bundles/pos/readme.md differ only in case"),
     ]);

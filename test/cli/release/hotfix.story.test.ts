@@ -16,7 +16,10 @@ metadata: { name: warm-up-${edits}, namespace: shop }
 spec: { template: { spec: { restartPolicy: Never, containers: [{ name: main, image: "${IMAGE}" }] } } }
 `;
     await fleet.write("bundles/pos/manifests/job.yaml", job);
-    await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML.replace("1.4.2", version)}rollouts: [${rollout}]\n`);
+    await fleet.write(
+      "bundles/pos/bundle.yaml",
+      `${BUNDLE_YAML.replace("1.4.2", version)}floor: previous\nrollouts: [${rollout}]\n`,
+    );
     const { code, err } = await fleet.skerry("release", "pos", ...ADA);
     expect(code, err.join("\n")).toBe(0);
     return err.filter((line) => /1\.3\.\d/.test(line));
@@ -29,9 +32,7 @@ spec: { template: { spec: { restartPolicy: Never, containers: [{ name: main, ima
   }
   await release("staging, production", "1.2.0");
   expect(await release("staging", "1.3.0")).toEqual([]);
-  expect(await release("production", "1.2.1")).toEqual([
-    expect.stringContaining("no Jobs when they go from 1.2.1 to 1.3.0"),
-  ]);
+  expect(await release("production", "1.2.1")).toEqual([]);
   expect(await release("production", "1.2.1")).toEqual([
     expect.stringContaining("sites that run 1.2.2 will refuse 1.3.0"),
   ]);

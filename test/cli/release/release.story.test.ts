@@ -76,13 +76,13 @@ test("a release says how long the planned waves soak, and how to go faster", asy
   const fleet = await releaseFleet();
   const about = async (...args: string[]) =>
     (await fleet.ok("release", "pos", ...args)).filter((line) => line.includes("soak")).join("\n");
-  await addSites(fleet, { "s-0": "ring: shop" });
+  await addSites(fleet, { "s-0": "role: store" });
   expect(await about("--dry-run")).toBe("");
 
-  await addSites(fleet, { "s-1": "ring: shop" });
+  await addSites(fleet, { "s-1": "role: store" });
   expect(await about("--dry-run")).toMatch(/2 sites.* 1 h\b.*`skerry rollout promote pos --wave first --reason TEXT`/s);
 
-  await addSites(fleet, Object.fromEntries(Array.from({ length: 8 }, (_, index) => [`t-${index}`, "ring: shop"])));
+  await addSites(fleet, Object.fromEntries(Array.from({ length: 8 }, (_, index) => [`t-${index}`, "role: store"])));
   expect(await about(...ADA)).toMatch(/10 sites.* 50 h\b/);
   expect(fleet.pushed("main", ROLLOUT)).toMatch(/^waves: auto /m);
 });
@@ -314,6 +314,8 @@ test("nothing is signed on top of a first root that somebody has replaced", asyn
 
 test("a command names the changes that it commits, and pushes no secret", async () => {
   const fleet = await releaseFleet();
+  await fleet.write("bundles/pos/deploy-key", "The key is in the vault.\n");
+  fleet.commit("Add a placeholder");
   const refs = fleet.refs();
   cpSync(join(fleet.base, "ada"), join(fleet.folder, "bundles/pos/deploy-key"));
   for (const command of [["release"], ["bundle", "add"]]) {

@@ -168,7 +168,9 @@ describe("the blame", () => {
     await lab.release("1.1.0");
     await lab.crash(CANARIES);
     expect(lab.listed()).toMatchObject([{ sites: 3, of: 4, unknown: 2 }]);
-    expect(lab.listed()[0]?.words).toMatch(/The crashes of 2 further sites are unknown\.$/);
+    expect(lab.listed()[0]?.words).toMatch(
+      /The crashes of 2 further sites are unknown\. No late site catches up to it\.$/,
+    );
   });
 
   test("does not rest on the one site that counts", async () => {
