@@ -43,7 +43,6 @@ const versionIn = (rollout: string): string | undefined =>
 
 async function pipelineOf(kind: keyof typeof RUNNERS) {
   const api = await serveComments(kind, []);
-  const env = { CI_API_V4_URL: `${api}/api/v4`, GITHUB_API_URL: api };
   const fleet: JobFleet = {
     origin: stage.fleet.bare,
     read: onMain,
@@ -62,7 +61,7 @@ async function pipelineOf(kind: keyof typeof RUNNERS) {
       SKERRY_PACKAGE: "https://example.com/skerry.tgz",
       SKERRY_RELEASE_KEY: key,
     };
-    return RUNNERS[kind](fleet, { name, set, env });
+    return RUNNERS[kind](fleet, { name, set, api });
   };
   const passes = async (result: Promise<JobResult>): Promise<string> => {
     const { passed, log } = await result;
@@ -241,10 +240,12 @@ test("a team that merges all the time reaches its shops, and no fix or revert wa
   expect(await shops("undone")).toEqual([]);
 
   // A bad version waits behind a good one, and is paused once the scheduled job has started it.
-  await merge(change("f"));
-  await setHubAhead(120 * MINUTE);
-  await merge(change("g"));
-  await setHubAhead(160 * MINUTE);
+  for (const [name, minutes] of Object.entries({ f: 120, g: 160 })) {
+    await merge(change(name));
+    await becomes("team-a", { step: "soaking" });
+    await setHubAhead(minutes * MINUTE);
+    await becomes("team-a", { step: "soaking" });
+  }
   await merge(till("stuck"));
   await finishRun("team-a");
   await schedule();

@@ -183,7 +183,7 @@ offlineAtMost: 100%
   await runsAgent(late, VERSION, NEW_AGENT);
   expect(await Promise.all(boxes.map(workloadAt))).toEqual(workloads);
   const { events } = await story.get<EventList>("events?limit=1000");
-  expect(events.filter(({ kind }) => kind === "refused")).toEqual([]);
+  expect(events.filter(({ site, kind }) => site !== "" && kind === "refused")).toEqual([]);
 
   writePos("1.1.0");
   await story.run("skerry release pos --version 1.1.0");

@@ -78,7 +78,10 @@ function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteStat
   if (refused === "claimed") return { ...assignedAs("deferred", refused), why: CONFLICT };
   if (refused !== undefined) return assignedAs("failed", refused);
   if (item === undefined || !isReportOf(item, assigned)) return runsAnotherVersion(item, assigned, obstacle);
-  if (item.state === "failed" || item.state === "stuck") return assignedAs("failed", failureOf(item, assigned));
+  if (item.state === "failed" || item.state === "stuck") {
+    const awaitsRetry = assigned.retry !== undefined && isPassing(obstacle);
+    return awaitsRetry ? assignedAs("applying") : assignedAs("failed", failureOf(item, assigned));
+  }
   const verdict = runsAssignedVersion(item, isReportValid(before, site, context));
   return (verdict.outcome === "succeeded" ? withoutPods(item, context.run) : null) ?? verdict;
 }
@@ -91,6 +94,11 @@ function withoutPods({ scaled }: ReportItem, run: Run): SiteVerdict | null {
   const stopped = scaled?.find(({ untested }) => untested);
   if (stopped === undefined || run.purpose.kind !== "release" || run.revert !== undefined) return null;
   return run.stage.kind === "completed" ? null : { ...assignedAs("deferred", NO_PODS), why: describeScaled(stopped) };
+}
+
+/** Returns true if the site will start by itself, for example once it has read its version marks. */
+function isPassing(obstacle: ReturnType<typeof obstacleOf>): boolean {
+  return obstacle?.kind === "passes" && obstacle.reason !== "ended";
 }
 
 /** The site has not started the assigned version yet, or has given it up. */

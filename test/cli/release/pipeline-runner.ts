@@ -24,6 +24,8 @@ export interface Job {
   env?: Variables;
   /** A check needs the branch of its pull request, and the address of the host's API. */
   request?: { branch: string; api: string; isFork?: boolean };
+  /** A job on `main` comments on a merged pull request through this address. */
+  api?: string;
 }
 
 /** A job needs only this of a fleet. `read` gives the files of the pipeline. */
@@ -156,7 +158,8 @@ async function runAtGitLab(fleet: JobFleet, job: Job): Promise<JobResult> {
     CI_PROJECT_PATH: "fleet",
     CI_PROJECT_URL: `https://${PROJECT}`,
     CI_COMMIT_SHA: clone.git("rev-parse", "HEAD").trim(),
-    CI_API_V4_URL: `${job.request?.api}/api/v4`,
+    CI_API_V4_URL: `${job.request?.api ?? job.api}/api/v4`,
+    CI_PROJECT_ID: "7",
     CI_MERGE_REQUEST_PROJECT_ID: "7",
     CI_MERGE_REQUEST_IID: "1",
     ...variables,

@@ -321,7 +321,7 @@ test("a command names the changes that it commits, and pushes no secret", async 
   for (const command of [["release"], ["bundle", "add"]]) {
     expect((await fleet.skerry(...command, "pos", ...ADA)).err[0]).toMatch(/has a private key.*deploy-key/);
   }
-  rmSync(join(fleet.folder, "bundles/pos/deploy-key"));
+  fleet.git("restore", "bundles/pos/deploy-key");
   await fleet.write("bundles/db/db.yaml", SIGNAGE_YAML.replace("ConfigMap", "Secret"));
   expect((await fleet.skerry("bundle", "add", "db", ...ADA)).err[0]).toContain("the Secret is not encrypted");
   expect(fleet.refs()).toBe(refs);
