@@ -96,7 +96,7 @@ function withoutPods({ scaled }: ReportItem, run: Run): SiteVerdict | null {
   return run.stage.kind === "completed" ? null : { ...assignedAs("deferred", NO_PODS), why: describeScaled(stopped) };
 }
 
-/** Returns true if the site will start by itself, for example once it has read its version marks. */
+/** Returns true if the site will start by itself, such as after it has checked its images. */
 function isPassing(obstacle: ReturnType<typeof obstacleOf>): boolean {
   return obstacle?.kind === "passes" && obstacle.reason !== "ended";
 }
