@@ -116,7 +116,7 @@ function trialsFor(testers: number, all: number, cargo: Cargo): Trial[] {
 }
 
 function canarySize(sites: number, before: number): number {
-  return Math.max(before + minCount("5%", sites), Math.min(USEFUL_CANARY, minCount("25%", sites) + 1));
+  return Math.max(before + minCount("4%", sites), Math.min(USEFUL_CANARY, minCount("25%", sites) + 1));
 }
 
 function earlySize(sites: number, before: number): number {

@@ -27,8 +27,8 @@ test.each([
   [10, "first 2 2h, canary 2 24h, early 1 24h, rest 5 0h"],
   [40, "first 3 2h, canary 8 24h, early 9 24h, rest 20 0h"],
   [100, "first 3 2h, canary 10 24h, early 26 24h, rest 61 0h"],
-  [300, "first 3 2h, canary 15 24h, early 57 24h, rest 225 0h"],
-  [3000, "first 3 2h, canary 150 24h, early 597 24h, rest 2250 0h"],
+  [300, "first 3 2h, canary 12 24h, early 60 24h, rest 225 0h"],
+  [3000, "first 3 2h, canary 120 24h, early 627 24h, rest 2250 0h"],
 ])("%i sites get these waves", (count, expected) => {
   expect(shape(plan(sites(count)))).toBe(expected);
 });
