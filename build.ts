@@ -62,7 +62,7 @@ const programs: BuildOptions = {
   outdir: "dist",
   bundle: true,
   platform: "node",
-  target: "node22",
+  target: "node26",
   format: "esm",
   // Code that is loaded lazily, such as the 18 MB Kubernetes client, stays in separate files.
   splitting: true,

@@ -1,11 +1,13 @@
 import { type ExecFileException, type ExecFileOptions, execFile } from "node:child_process";
 
+export type ProcessError = Error & Pick<ExecFileException, "code" | "killed" | "signal">;
+
 export interface ProcessResult {
   /**
    * This is null after exit code 0. If the program did not start, `code` is a string such as
    * ENOENT.
    */
-  error: ExecFileException | null;
+  error: ProcessError | null;
   stdout: Buffer;
   stderr: string;
 }

@@ -16,7 +16,6 @@ files:
   - sync-folder.ts
   - unfinished-path.ts
   - watch-folder.ts
-  - with-file.ts
   - write-durably.ts
   - zstd.ts
 
@@ -51,6 +50,7 @@ process:
   - clock-sync.ts
   - daemon.ts
   - exit-with-error.ts
+  - free-buffers.ts
   - hidden-prompt.ts
   - journaled.ts
   - mask-password.ts

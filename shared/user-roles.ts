@@ -17,16 +17,7 @@ export type UserRole = (typeof USER_ROLES)[number];
  * drives for sites, and importing the reports on them.
  */
 export type Permission =
-  | Verb
-  | SiteVerb
-  | "join"
-  | "logs"
-  | "restart"
-  | "run"
-  | "suspend"
-  | "images"
-  | "drive"
-  | "mark-known";
+  Verb | SiteVerb | "join" | "logs" | "restart" | "run" | "suspend" | "images" | "drive" | "mark-known";
 
 export function isPermitted(roles: readonly UserRole[], verb: Permission): boolean {
   if (roles.includes("admin")) return true;

@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
-import { PREBUILT } from "./k8s/prebuilt.ts";
 import { skipUnless } from "./support/skip-unless.ts";
 
 const ROOT = join(import.meta.dirname, "..");
@@ -81,11 +80,6 @@ test("each journey exists, because a runner ignores a filter that matches no fil
 
 test("the workflow has a job for each leg of `.ci/release`", NEEDS_LINUX, () => {
   expect(jobs.release.strategy.matrix.leg).toEqual(legsOf("release"));
-});
-
-test("the job that runs stories without .ci/install.sh installs the tools that they are written for", () => {
-  for (const tool of ["kubernetes-helm", "kustomize"] as const)
-    expect(JSON.stringify(jobs["oldest-node"])).toContain(`${tool}=${PREBUILT[tool]}`);
 });
 
 test("a release does not wait for the jobs on macOS and Windows", () => {

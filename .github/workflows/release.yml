@@ -29,7 +29,7 @@ jobs:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with: { persist-credentials: false }
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24, registry-url: "https://registry.npmjs.org" }
+        with: { node-version: 26, registry-url: "https://registry.npmjs.org" }
       - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends buildah qemu-user-static
       - run: npm install --global npm@11 && npm ci
       - name: Build everything, and push the images

@@ -27,7 +27,7 @@ jobs:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with: { persist-credentials: false, fetch-depth: 0 } # the last release is built from its commit
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - name: Install micromamba, for Kubernetes and RabbitMQ of conda-forge
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba=2.9.0
@@ -49,31 +49,13 @@ jobs:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with: { persist-credentials: false, fetch-depth: 0 } # the last release is built from its commit
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - name: Install micromamba, for Kubernetes and RabbitMQ of conda-forge
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba=2.9.0
           sudo install "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin
       # As root, because the tests start a kubelet, and build and run images.
       - run: sudo env "PATH=$PATH" CI=true SKERRY_BASE_IMAGES=pull .ci/release ${{ matrix.leg }}
-
-  oldest-node:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
-        with: { persist-credentials: false, fetch-depth: 0 } # the last release is built from its commit
-      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 22.19.0 }
-      - run: npm install --global npm@11 && npm ci
-      - name: Install the Helm and kustomize of test/k8s/prebuilt.ts, because the machine has Helm 3
-        run: |
-          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/tools" --override-channels --channel conda-forge kubernetes-helm=4.2.0 kustomize=5.8.1
-          echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
-      - name: Remove Node 24, which `npm run` would use
-        run: rm node_modules/.bin/node
-      - run: npm test
-      - run: npm run test:stories
 
   # These two jobs do not run for a tag, so publishing does not depend on them.
   macos:
@@ -84,7 +66,7 @@ jobs:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with: { persist-credentials: false }
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm install --global npm@11
       - run: npm ci
       - run: brew install kustomize
@@ -99,7 +81,7 @@ jobs:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with: { persist-credentials: false }
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm install --global npm@11
       - run: npm ci
       - run: node test/run.ts e2e/laptops
@@ -113,7 +95,7 @@ jobs:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with: { persist-credentials: false }
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm install --global npm@11 && npm ci
       - name: Run all commands of docs/start/first-shop.md
         run: node test/node/on-k3s.ts --install-k3s

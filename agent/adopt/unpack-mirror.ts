@@ -93,7 +93,7 @@ class ArchiveReader {
   }
 
   async take(size: number, use: (bytes: Buffer) => void): Promise<void> {
-    for (let left = size; left > 0; ) {
+    for (let left = size; left > 0;) {
       if (this.rest.length === 0) this.rest = await this.nextChunk();
       const bytes = this.rest.subarray(0, left);
       this.rest = this.rest.subarray(bytes.length);

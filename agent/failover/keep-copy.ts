@@ -75,7 +75,7 @@ export class CopyKeeper {
   private async follow(): Promise<void> {
     const { copy, clock, log } = this.deps;
     let verifyAt = clock.monotonic();
-    for (let retries = 0; !this.stopped.signal.aborted; ) {
+    for (let retries = 0; !this.stopped.signal.aborted;) {
       const { wanted } = this;
       if (clock.monotonic() >= verifyAt) {
         await copy.verify();

@@ -81,7 +81,7 @@ export async function openFailover(
     predecessor = writer;
     await removeOldKeys(kube, dataDir);
   };
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     try {
       await keeper.takeOver(beforeReplace);
       isDone = true;

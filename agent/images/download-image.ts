@@ -1,9 +1,8 @@
 import { existsSync, statSync } from "node:fs";
-import { readFile, rename, rm, writeFile } from "node:fs/promises";
+import { open, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError, isRefusal } from "../../shared/errors.ts";
-import { withFile } from "../../shared/files/with-file.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import { digestOfFile } from "../../shared/images/file-digest.ts";
 import { deltaBase, hexOf, imagePath } from "../../shared/images/image-layout.ts";
@@ -16,6 +15,7 @@ import {
   resolveImage,
 } from "../../shared/images/oci.ts";
 import { readSeekableLayer, unpackLayer, writeSeekableLayer } from "../../shared/images/seekable-layer.ts";
+import { freeBuffersEarly } from "../../shared/process/free-buffers.ts";
 import { readAll } from "../../shared/source/mirror-files.ts";
 import type { OpenFile } from "../../shared/source/source.ts";
 import { type ImageKey, type ImageStore, type StoredImage, type StoredLayer } from "./image-store.ts";
@@ -59,6 +59,7 @@ const ZSTD_LAYER = "application/vnd.oci.image.layer.v1.tar+zstd";
  * the image. Throws the errors of a source, and `digest`, `image` and `storage`.
  */
 export async function downloadImage(wanted: WantedImage, deps: DownloadDeps): Promise<StoredImage | null> {
+  using _ = freeBuffersEarly();
   try {
     const known = deps.store.completeImage(wanted);
     return known === null || (known.twin !== null && deps.isWhole) ? await new Download(wanted, deps).run() : known;
@@ -199,15 +200,14 @@ class Download {
     this.requireFreeSpace(size - received);
     const chunks = await this.deps.open(path, size, received);
     if (chunks === null) return false;
-    await withFile(part, "a", async (output) => {
-      for await (const chunk of chunks) {
-        received += chunk.length;
-        if (received > size) throw new AppError("too-large", `the file has more than ${size} bytes`, { where: path });
-        await output.writeFile(chunk);
-        this.deps.onProgress(Math.min(this.total, this.done + received), this.total);
-      }
-      await output.sync();
-    });
+    await using output = await open(part, "a");
+    for await (const chunk of chunks) {
+      received += chunk.length;
+      if (received > size) throw new AppError("too-large", `the file has more than ${size} bytes`, { where: path });
+      await output.writeFile(chunk);
+      this.deps.onProgress(Math.min(this.total, this.done + received), this.total);
+    }
+    await output.sync();
     return true;
   }
 
@@ -233,12 +233,11 @@ class Download {
     this.requireFreeSpace(layer.size + (isSeekable ? 0 : base.size));
     try {
       if (!isSeekable) await writeSeekableLayer(copy, unpackLayer(baseFile));
-      const { digest, size, diffId } = await withFile(isSeekable ? baseFile : copy, "r", (old) =>
-        withFile(this.file(layer.digest, base), "r", async (delta) => {
-          const tar = applyLayerDelta(delta, await readSeekableLayer(old), MOST_EXPANSION * layer.size);
-          return writeSeekableLayer(rebuilt, tar, Math.min(MOST_GROWTH * layer.size, this.deps.freeSpace()));
-        }),
-      );
+      await using old = await open(isSeekable ? baseFile : copy, "r");
+      await using delta = await open(this.file(layer.digest, base), "r");
+      const tar = applyLayerDelta(delta, await readSeekableLayer(old), MOST_EXPANSION * layer.size);
+      const maxBytes = Math.min(MOST_GROWTH * layer.size, this.deps.freeSpace());
+      const { digest, size, diffId } = await writeSeekableLayer(rebuilt, tar, maxBytes);
       if (diffId !== layer.diffId) throw new AppError("digest", "its result is not the signed layer");
       await rename(rebuilt, this.file(digest));
       return { mediaType: ZSTD_LAYER, digest, size };

@@ -21,9 +21,7 @@ export interface ImageState {
  * downloaded the image. `twin` is an image that the node must pull first.
  */
 export type MirroredImage =
-  | { at: "registry" }
-  | { at: "mirror"; state: ImageState }
-  | { at: "agent"; twin: string | null };
+  { at: "registry" } | { at: "mirror"; state: ImageState } | { at: "agent"; twin: string | null };
 
 export const NOT_ASKED = "does not ask the agent for images";
 /** This command needs no hub, and changes only the node. */

@@ -5,6 +5,7 @@ import { pipeline } from "node:stream/promises";
 import { formatError } from "../../shared/errors.ts";
 import { mediaTypeOf } from "../../shared/images/oci.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
+import { freeBuffersEarly } from "../../shared/process/free-buffers.ts";
 import { type ImageStore, manifestsOf } from "./image-store.ts";
 
 export interface ImageServerDeps {
@@ -61,6 +62,7 @@ export function imageServer({ store, clock, log, onRequest }: ImageServerDeps): 
     const { size } = await stat(file);
     const type = isManifest ? mediaTypeOf(await readFile(file), digest) : "application/octet-stream";
     response.writeHead(200, { "content-type": type, "content-length": size, "docker-content-digest": digest });
+    using _ = freeBuffersEarly();
     return method === "HEAD" ? response.end() : await pipeline(createReadStream(file), response);
   };
 

@@ -100,7 +100,7 @@ export class Joining {
     const limits = { baseMs: FIRST_RETRY_MS, maxMs: durationMs(config.reconnect.atMost) };
     const backoff = { ...limits, firstSpreadMs: durationMs(config.reconnect.within) };
     await this.wait(nextDelay(0, deps.random(), backoff));
-    for (let failures = 0; !this.isStopped; ) {
+    for (let failures = 0; !this.isStopped;) {
       const backup = before?.backup ?? null;
       const accepted = (await this.adopt(backup)) ?? (await this.ask(backup)) ?? (await this.adopt(backup));
       if (accepted !== null) return accepted;

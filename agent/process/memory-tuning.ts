@@ -15,7 +15,6 @@ export function tuneMemory(): void {
     "--no-sparkplug",
     "--optimize-for-size",
     "--semi-space-growth-factor=1",
-    "--scavenger-max-new-space-capacity-mb=1",
     "--expose-gc",
   ])
     setFlagsFromString(flag);

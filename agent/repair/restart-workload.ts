@@ -60,7 +60,7 @@ export async function healthAfterRestart(
 ): Promise<HealthVerdict> {
   const end = clock.monotonic() + WAIT_MS;
   let problem = "its Pods have only just started";
-  for (let readyPolls = 0; clock.monotonic() < end; ) {
+  for (let readyPolls = 0; clock.monotonic() < end;) {
     await sleep(clock, POLL_MS);
     const live = await kube.get(ref).catch(() => null);
     const verdict = live === null ? null : healthOf(live);

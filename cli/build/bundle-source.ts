@@ -169,9 +169,7 @@ type BundleYaml = z.infer<typeof bundleSource>;
 
 /** Folders are relative to bundle.yaml. `nothing` stands for a version that removes the bundle. */
 export type ContentSource =
-  | FolderContent
-  | { by: "helm"; charts: readonly HelmContent[]; others: FolderContent | undefined }
-  | { by: "nothing" };
+  FolderContent | { by: "helm"; charts: readonly HelmContent[]; others: FolderContent | undefined } | { by: "nothing" };
 
 export interface FolderContent {
   by: "manifests" | "kustomize";

@@ -68,7 +68,7 @@ function withTokenOptions(command: Command): Command {
 async function readAll(context: CliContext, options: HubOptions): Promise<AuditRow[]> {
   const hub = new HubClient(context, options);
   const pages: AuditRow[][] = [];
-  for (let before: number | undefined; ; ) {
+  for (let before: number | undefined; ;) {
     const { entries, next } = await hub.audit(before);
     pages.push(entries);
     if (next === null) return pages.flat().toReversed();

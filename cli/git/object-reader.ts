@@ -54,7 +54,7 @@ export class ObjectReader {
   async #fill(length: number): Promise<void> {
     const chunks = [this.#unread];
     try {
-      for (let size = this.#unread.length; size < length; ) {
+      for (let size = this.#unread.length; size < length;) {
         const { done, value } = await this.#git.output.next();
         if (done) throw new AppError("storage", "git cat-file ended before it had answered");
         chunks.push(value);

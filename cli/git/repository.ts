@@ -169,7 +169,7 @@ export async function indexedFiles(folder: string, pattern: string): Promise<Map
 /** Each entry of a tree is its mode, a space, its name, a zero byte and its binary id. */
 export function treeEntries({ oid, bytes }: StoredObject, prefix = ""): CommittedFile[] {
   const entries: CommittedFile[] = [];
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const [space, zero] = [bytes.indexOf(32, start), bytes.indexOf(0, start)];
     if (space === -1 || zero < space) throw new AppError("storage", `the Git tree ${oid} is damaged`);
     const mode = bytes.toString("latin1", start, space).padStart(6, "0");

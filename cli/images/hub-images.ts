@@ -1,5 +1,5 @@
+import { open } from "node:fs/promises";
 import { imageFileList, imageFileQuery, UPLOAD_PART_BYTES, uploadAnswer } from "../../shared/api/images.ts";
-import { withFile } from "../../shared/files/with-file.ts";
 import { digestOfFile } from "../../shared/images/file-digest.ts";
 import { hexOf } from "../../shared/images/image-layout.ts";
 import type { HubClient } from "../hub-client.ts";
@@ -18,18 +18,17 @@ export function hubImages(hub: HubClient): ImageMirror {
     },
     put: async (path, file, onSent) => {
       const sha256 = hexOf(await digestOfFile(file));
-      await withFile(file, "r", async (input) => {
-        const { size } = await input.stat();
-        const part = Buffer.allocUnsafe(UPLOAD_PART_BYTES);
-        let offset = 0;
-        do {
-          const body = part.subarray(0, (await input.read(part, 0, part.length, offset)).bytesRead);
-          const query = new URLSearchParams({ path, sha256, size: String(size), offset: String(offset) });
-          const request = { method: "POST", headers: { "content-type": "application/octet-stream" }, body } as const;
-          offset = (await hub.send(uploadAnswer, `${IMAGES}?${query}`, request)).received;
-          onSent(offset);
-        } while (offset < size);
-      });
+      await using input = await open(file, "r");
+      const { size } = await input.stat();
+      const part = Buffer.allocUnsafe(UPLOAD_PART_BYTES);
+      let offset = 0;
+      do {
+        const body = part.subarray(0, (await input.read(part, 0, part.length, offset)).bytesRead);
+        const query = new URLSearchParams({ path, sha256, size: String(size), offset: String(offset) });
+        const request = { method: "POST", headers: { "content-type": "application/octet-stream" }, body } as const;
+        offset = (await hub.send(uploadAnswer, `${IMAGES}?${query}`, request)).received;
+        onSent(offset);
+      } while (offset < size);
     },
     list: async () => (await hub.get(imageFileList, IMAGES)).files,
     remove: async (path) => {

@@ -25,7 +25,7 @@ const CACHE = "actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5";
 const APP_TOKEN = "actions/create-github-app-token@f8d387b68d61c58ab83c6c016672934102569859 # v3.0.0";
 
 const NODE = `- uses: ${SETUP_NODE}
-        with: { node-version: 24, package-manager-cache: false }`;
+        with: { node-version: 26, package-manager-cache: false }`;
 
 const LOGINS = `DOCKER_AUTH_CONFIG: \${{ secrets.DOCKER_AUTH_CONFIG }}
           DOCKER_AUTH_COMMAND: \${{ secrets.DOCKER_AUTH_COMMAND }}

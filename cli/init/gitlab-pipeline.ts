@@ -71,7 +71,7 @@ const text = `# Shows the plan in each merge request, and applies main after a m
 workflow:
   auto_cancel: { on_new_commit: interruptible } # by default, a merge cancels the waiting jobs of the one before it
 .skerry:
-  image: node:24 # add helm or kustomize if your bundles need them
+  image: node:26 # add helm or kustomize if your bundles need them
   variables: { GIT_DEPTH: "0", GIT_STRATEGY: clone }
 skerry-check:
   extends: .skerry

@@ -18,7 +18,7 @@ export async function readEvents(
   { site, since, until, isNew, onIncomplete }: Wanted,
 ): Promise<EventView[]> {
   const found: EventView[] = [];
-  for (let before: number | undefined; ; ) {
+  for (let before: number | undefined; ;) {
     const { events, next, completeSince } = await hub.events({ site, since, until, before });
     const news = events.filter(isNew);
     found.push(...news);

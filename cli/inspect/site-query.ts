@@ -43,7 +43,7 @@ async function readPages(hub: HubClient, query: SiteQuery, brief?: "true"): Prom
     limit: String(Math.min(atMost, PER_PAGE)),
   };
   const rows: SiteRow[] = [];
-  for (let cursor = after; ; ) {
+  for (let cursor = after; ;) {
     const { sites, next, usual } = await hub.get(siteList, "/api/v1/sites", { ...filter, brief, cursor });
     rows.push(...sites);
     if (next === null || rows.length >= atMost) return { sites: rows, usual };

@@ -44,7 +44,7 @@ export function addReadRoute<Query extends z.ZodMiniObject, Answer extends objec
 
 /** Throws one `schema` error that lists all faults. */
 export function parseQuery<Query extends z.ZodMiniObject>(
-  given: Record<string, string>,
+  given: Record<string, string | undefined>,
   schema: Query,
 ): z.output<Query> {
   const result = schema.safeParse(given, { reportInput: true });

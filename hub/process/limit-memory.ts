@@ -13,8 +13,6 @@ const SMALL_YOUNG_BYTES = 6e6;
  */
 export function limitMemory(): void {
   setFlagsFromString("--heap-growing-percent=50");
-  // A small young generation frees the buffers of downloads before they cause a full collection.
-  setFlagsFromString("--scavenger-max-new-space-capacity-mb=4");
   letYoungGenerationGrow(false);
   const collections = new PerformanceObserver(() => {
     // V8 shrinks the young generation of an idle hub to 1 MB. If it stayed at that size, a busy hub
@@ -39,7 +37,6 @@ function youngCapacity(): number {
 /** Each collection takes longer in a larger heap, so a hub with a large fleet needs fewer. */
 function collectLessOften(): void {
   letYoungGenerationGrow(true);
-  // Otherwise every 64 MB of buffers cause a full collection, however large the heap is. Node 22
-  // does not know this flag.
-  if (!process.version.startsWith("v22.")) setFlagsFromString("--external-memory-accounted-in-global-limit");
+  // Otherwise every 64 MB of buffers cause a full collection, however large the heap is.
+  setFlagsFromString("--external-memory-accounted-in-global-limit");
 }

@@ -184,7 +184,7 @@ function loadSites(all: Query): Promise<Site[]> {
 async function inPages<Row, T>(all: Query, key: string, columnsFrom: string, convert: (row: Row) => T): Promise<T[]> {
   const sql = `SELECT ${key}, ${columnsFrom} WHERE ${key} > ? ORDER BY ${key} LIMIT ${ROWS_PER_PAGE}`;
   const converted: T[] = [];
-  for (let after: string | undefined = ""; after !== undefined; ) {
+  for (let after: string | undefined = ""; after !== undefined;) {
     const rows: (Row & Record<string, string>)[] = await all(sql, after);
     converted.push(...rows.map(convert));
     after = rows[ROWS_PER_PAGE - 1]?.[key];

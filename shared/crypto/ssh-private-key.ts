@@ -1,7 +1,7 @@
 /**
  * Reads private keys that have no passphrase, in OpenSSH's format (PROTOCOL.key) or as PKCS#8 PEM.
  */
-import { createPrivateKey, generateKeyPairSync, type JsonWebKey, type KeyObject, randomBytes } from "node:crypto";
+import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, type webcrypto } from "node:crypto";
 import { AppError } from "../errors.ts";
 import { armor, dearmor } from "./armor.ts";
 import {
@@ -118,7 +118,7 @@ function fromOpenSsh(bytes: Uint8Array): PrivateKey {
  * Reads the private part and skips its copy of the public key. `withPublicKey` checks later that
  * the two parts belong together.
  */
-function readSecret(publicKey: SoftwareKey, secret: SshReader): JsonWebKey {
+function readSecret(publicKey: SoftwareKey, secret: SshReader): webcrypto.JsonWebKey {
   const known = publicKey.keyObject.export({ format: "jwk" });
   if (publicKey.type === "ssh-ed25519") {
     secret.string(); // the public key once more
@@ -149,7 +149,7 @@ function crtExponent(d: Buffer, prime: Buffer): Buffer {
   return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, "hex");
 }
 
-function importJwk(key: JsonWebKey): KeyObject {
+function importJwk(key: webcrypto.JsonWebKey): KeyObject {
   try {
     return createPrivateKey({ key, format: "jwk" });
   } catch (cause) {

@@ -2,7 +2,7 @@
  * OpenSSH public keys (RFC 4253 section 6.6, RFC 5656 section 3.1, RFC 8709; for security tokens,
  * PROTOCOL.u2f). Only the canonical form is accepted, so that every key has exactly one encoding.
  */
-import { createHash, createPublicKey, type JsonWebKey, type KeyObject } from "node:crypto";
+import { createHash, createPublicKey, type KeyObject, type webcrypto } from "node:crypto";
 import { AppError } from "../errors.ts";
 import { sha256Hex } from "./sha256.ts";
 import { SshReader, sshMpint, sshString, strictBase64 } from "./ssh-wire.ts";
@@ -178,7 +178,7 @@ function readApplication(reader: SshReader): string {
   );
 }
 
-function readJwk(type: SoftwareKeyType, reader: SshReader): JsonWebKey {
+function readJwk(type: SoftwareKeyType, reader: SshReader): webcrypto.JsonWebKey {
   if (type === "ssh-ed25519") {
     return { kty: "OKP", crv: "Ed25519", x: ed25519Point(reader).toString("base64url") };
   }

@@ -48,9 +48,7 @@ interface Row {
 
 /** The page shows a step as a button. A step is offered only if the hub would accept it. */
 export type Step =
-  | { kind: "run"; verb: Verb; run: string }
-  | { kind: "site"; verb: SiteVerb; site: string }
-  | { kind: "resume-fleet" };
+  { kind: "run"; verb: Verb; run: string } | { kind: "site"; verb: SiteVerb; site: string } | { kind: "resume-fleet" };
 
 export type Found<Facts> = Omit<FindingView, "facts"> & { facts: Facts };
 

@@ -5,7 +5,6 @@ import { pipeline } from "node:stream";
 import { promisify } from "node:util";
 import zlib from "node:zlib";
 import { AppError } from "../errors.ts";
-import { withFile } from "../files/with-file.ts";
 import { decompressZstd } from "../files/zstd.ts";
 import { isZstd, zstdFrames } from "./zstd-frames.ts";
 
@@ -33,12 +32,13 @@ export interface WrittenLayer {
 }
 
 /** Throws `too-large` if the file would grow beyond `maxBytes`. */
-export function writeSeekableLayer(
+export async function writeSeekableLayer(
   file: string,
   tar: AsyncIterable<Uint8Array>,
   maxBytes = Number.POSITIVE_INFINITY,
 ): Promise<WrittenLayer> {
-  return withFile(file, "w", (output) => writeFrames(output, tar, maxBytes));
+  await using output = await open(file, "w");
+  return await writeFrames(output, tar, maxBytes);
 }
 
 async function writeFrames(
@@ -147,7 +147,7 @@ export async function* inPieces(chunks: AsyncIterable<Uint8Array>, size: number)
   const piece = Buffer.allocUnsafe(size);
   let filled = 0;
   for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const part = chunk.subarray(at, at + size - filled);
       piece.set(part, filled);
       at += part.length;

@@ -36,7 +36,7 @@ export async function* zstdFrames(file: FileHandle): AsyncGenerator<{ start: num
     if (magic !== FRAME_MAGIC) throw new Error(`no zstd frame begins at byte ${start}`);
     const descriptor = await take(1);
     skip(headerBytes(descriptor));
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const block = await take(3);
       isLast = (block & 1) === 1;
       skip(((block >> 1) & 3) === RLE_BLOCK ? 1 : block >> 3);

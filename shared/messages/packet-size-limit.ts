@@ -16,7 +16,7 @@ export function packetSizeLimit(): PacketSizeLimit {
   let length = 0;
 
   return (chunk, maxBytes) => {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (body > 0) {
         const available = Math.min(body, chunk.length - at);
         body -= available;

@@ -1,12 +1,11 @@
 import { appendFileSync, mkdirSync, statSync } from "node:fs";
-import { rename, rm, stat } from "node:fs/promises";
+import { open, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { sha256Hex } from "../crypto/sha256.ts";
 import { formatTimestamp } from "../documents/schema-types.ts";
 import { AppError } from "../errors.ts";
 import { freeDiskSpace } from "../files/free-disk-space.ts";
 import { listFolder } from "../files/list-folder.ts";
-import { withFile } from "../files/with-file.ts";
 import { digestOfFile } from "../images/file-digest.ts";
 
 const FOLDERS = ["images/blobs/sha256", "images/deltas", "images/uploads"];
@@ -61,7 +60,8 @@ export async function receivePart(mirror: string, { path, size, sha256, offset, 
   try {
     if (sha256 !== null && (await digestOfFile(upload)) !== `sha256:${sha256}`)
       throw new AppError("digest", "the uploaded file does not have its hash", { where: path, fix: "send it again" });
-    await withFile(upload, "r", (handle) => handle.sync());
+    await using handle = await open(upload, "r");
+    await handle.sync();
     await rename(upload, file);
   } catch (error) {
     // Another sender has already completed the same file.

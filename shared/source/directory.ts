@@ -59,7 +59,7 @@ async function openMirrorFile(folder: string, path: string): Promise<FileHandle 
 
 async function* readChunks(file: FileHandle, folder: string, maxBytes: number, start = 0): AsyncGenerator<Uint8Array> {
   try {
-    for (let position = start; ; ) {
+    for (let position = start; ;) {
       const { bytesRead, buffer } = await file.read({ buffer: Buffer.alloc(64 * 1024), position });
       if (bytesRead === 0) return;
       position += bytesRead;

@@ -104,7 +104,7 @@ export class GitBranch {
    */
   async history(commit: string, limit: number = MAX_COMMITS): Promise<(GitCommit & { subject: string })[]> {
     const commits: (GitCommit & { subject: string })[] = [];
-    for (let id: string | undefined = commit; id !== undefined && commits.length < limit; ) {
+    for (let id: string | undefined = commit; id !== undefined && commits.length < limit;) {
       const { message, author, parent }: git.CommitObject = await this.#readCommit(id);
       const subject = (message.split("\n", 1)[0] ?? "").slice(0, TEXT_MAX_CHARS);
       const links = this.#options.branch === "main" ? await this.#linksOf(message, parent[1]) : null;

@@ -39,7 +39,7 @@ export interface GitProcessOptions {
 }
 
 /**
- * The kernel counts 582 MiB of data for an idle Node 24, most of which V8 reserves for code and
+ * The kernel counts 560 MiB of data for an idle Node 26, most of which V8 reserves for code and
  * never touches. The kernel's limit therefore only stops sudden growth. The memory that is really
  * in use is checked every `WATCH_MS`.
  */

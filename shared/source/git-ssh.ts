@@ -91,7 +91,7 @@ export function sshTransport(login: SshLogin, remote: GitRemote): GitTransport {
 
 /** Yields the packets of one list of refs or capabilities, and leaves the later ones unread. */
 async function* untilFlush(packets: AsyncIterator<Packet>): AsyncGenerator<Packet> {
-  for (let size = 0; size <= HEADS_MAX_BYTES; ) {
+  for (let size = 0; size <= HEADS_MAX_BYTES;) {
     const { done, value } = await packets.next();
     if (done) return;
     yield value;

@@ -127,7 +127,7 @@ export function gitSource(options: GitSourceOptions): Source & FleetFiles {
     files: async (head, folder) => {
       const request = { ...parseHead(head), folder, maxBytes: FLEET_FILE_MAX_BYTES + 1 };
       const files: { path: string; bytes: Uint8Array }[] = [];
-      for (let total = 1; files.length < total; ) {
+      for (let total = 1; files.length < total;) {
         const read = await git.call("files", { ...request, skip: files.length });
         total = read.total;
         for (const file of read.files) {

@@ -139,7 +139,7 @@ class HttpFiles {
     const version = validator(first);
     let received = start;
     let attemptsWithoutProgress = 0;
-    for (let response = first; ; ) {
+    for (let response = first; ;) {
       const before = received;
       try {
         for await (const chunk of this.#bytesFrom(response, received, path)) {

@@ -45,7 +45,7 @@ async function* extractFiles(
   try {
     let chunk: Uint8Array = new Uint8Array();
     for (const { path, size } of files) {
-      for (let left = size; ; ) {
+      for (let left = size; ;) {
         const bytes = chunk.subarray(0, left);
         chunk = chunk.subarray(bytes.length);
         left -= bytes.length;

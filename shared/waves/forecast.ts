@@ -108,7 +108,7 @@ function passesAt(wave: CourseWave, opensAt: number, course: Course, openingAt: 
   // A site counts from its start on, so each site that starts before the soak begins can delay it.
   const passWith = (counting: typeof starts): number => {
     const times = counting.filter(({ site }) => !site.mayBeAbsent).map(({ from }) => from);
-    for (let time = hasQuorumAt; ; ) {
+    for (let time = hasQuorumAt; ;) {
       const counted = Math.max(quorum, times.filter((from) => from <= time).length);
       const needed = Math.max(1, minCount(success, counted));
       const beginsAt = healthy[needed - 1] as number;

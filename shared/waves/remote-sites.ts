@@ -38,7 +38,7 @@ export function remoteSiteNotes(
   const ofRollout = openingsOf(spec.lane === "emergency" ? [] : spec.windows, []);
   const neverMeets = ({ owner, labels }: PlannedSite): boolean => {
     const ofOwner = openingsOf(owner?.windows, []);
-    for (let at = now; at < now + YEAR_MS; ) {
+    for (let at = now; at < now + YEAR_MS;) {
       const later = Math.max(ofRollout(labels, at).from, ofOwner(labels, at).from);
       if (later === at) return false;
       at = later;

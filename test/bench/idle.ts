@@ -161,7 +161,7 @@ interface Exchange {
 
 async function passTime(line: Line, clock: JumpingClock, ms: number): Promise<Exchange[]> {
   const exchanges: Exchange[] = [];
-  for (const end = clock.monotonic() + ms; clock.monotonic() < end; ) {
+  for (const end = clock.monotonic() + ms; clock.monotonic() < end;) {
     const [bytes, connections] = [bytesOf(line), line.counted.connections];
     clock.jump(MINUTE_MS);
     // Several turns of the event loop lie between a timer and its first byte.
@@ -175,7 +175,7 @@ async function passTime(line: Line, clock: JumpingClock, ms: number): Promise<Ex
 
 /** Resolves when only the connection for MQTT is open, and nothing is sent. */
 async function silence(line: Line): Promise<void> {
-  for (let before = -1; before !== bytesOf(line) || line.openConnections() !== 1; ) {
+  for (let before = -1; before !== bytesOf(line) || line.openConnections() !== 1;) {
     before = bytesOf(line);
     await setTimeout(SILENCE_MS);
   }

@@ -31,15 +31,7 @@ export const SHOPS: readonly Shop[] = Array.from({ length: 26 }, (_, index) => (
 
 /** The state of a site. All others are healthy with pos 1.1.0. */
 export type Doing =
-  | "runs2"
-  | "applying"
-  | "verifying"
-  | "failed"
-  | "refused"
-  | "unhealthy"
-  | "broken2"
-  | "offline"
-  | "never";
+  "runs2" | "applying" | "verifying" | "failed" | "refused" | "unhealthy" | "broken2" | "offline" | "never";
 
 export const short = (number: number) => digestOf(number).slice(0, 32);
 

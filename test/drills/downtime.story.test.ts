@@ -52,7 +52,7 @@ class Story {
   }
 
   async pass(minutes: number, isOver = (): boolean => false): Promise<void> {
-    for (const end = this.minute + minutes; this.minute < end && !isOver(); ) await this.fleet.tick();
+    for (const end = this.minute + minutes; this.minute < end && !isOver();) await this.fleet.tick();
   }
 
   untilEverywhere(version: number): Promise<void> {

@@ -102,7 +102,7 @@ export abstract class Fleet<Site extends SiteAgent> {
   }
 
   protected async untilIdle(): Promise<void> {
-    for (let quietRounds = 0; quietRounds < 3; ) {
+    for (let quietRounds = 0; quietRounds < 3;) {
       const before = process.cpuUsage();
       await setTimeout(1);
       const { user, system } = process.cpuUsage(before);

@@ -135,7 +135,8 @@ beforeAll(async () => {
   writeFileSync(join(stage.dir, "sites.csv"), "site,bundles,displayName\nship,pos,\nplant,pos,Bottling plant\n");
   await skerry("join", "create", "sites", "--from", "../sites.csv", "--each");
   [ship, plant] = [new Machine("ship", clusters[0]), new Machine("plant", clusters[1])];
-  await Promise.all([ship.start(await ship.cutOff()), plant.start({ owner: { approve: true } })]);
+  const cutOff = await ship.cutOff();
+  await Promise.all([ship.start(cutOff), plant.start({ owner: { approve: true } })]);
 }, LONG.timeout);
 afterAll(() => undo.all(), LONG.timeout);
 

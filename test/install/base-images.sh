@@ -4,7 +4,7 @@
 #   localhost/runtime  as distroless, for amd64 and arm64: Node.js and some packages of Debian
 set -eu
 release=trixie
-packages="base-files@ netbase tzdata media-types libc6@ libssl3t64@ libzstd1@ zlib1g@ libgomp1@ libstdc++6@ libgcc-s1@"
+packages="base-files@ netbase tzdata media-types libc6@ libssl3t64@ libzstd1@ zlib1g@ libatomic1@ libgomp1@ libstdc++6@ libgcc-s1@"
 
 has_image() { buildah inspect --type image "$1" >/dev/null 2>&1; }
 

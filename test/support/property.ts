@@ -16,4 +16,9 @@ export const anyCharacter: fc.Arbitrary<string> = fc
   .nat(0x10ffff - SURROGATES.count)
   .map((index) => String.fromCodePoint(index < SURROGATES.first ? index : index + SURROGATES.count));
 
+/** Draws values evenly, where fast-check would prefer small ones. */
+export function unbiasedSample<T>(arbitrary: fc.Arbitrary<T>, numRuns: number): Promise<T[]> {
+  return fc.sample<T>(arbitrary, { numRuns, plugins: [fc.unbiased()] });
+}
+
 export { fc };

@@ -84,7 +84,7 @@ function unpack(archive: Buffer): TarEntry[] {
   }
   const entries: TarEntry[] = [];
   let longName: string | undefined;
-  for (let at = 0; at + TAR_BLOCK <= tar.length; ) {
+  for (let at = 0; at + TAR_BLOCK <= tar.length;) {
     const header = tar.subarray(at, at + TAR_BLOCK);
     const field = (start: number, length: number): string =>
       header.toString("utf8", start, start + length).split("\0")[0] ?? "";

@@ -1,8 +1,7 @@
-import type { ExecFileException } from "node:child_process";
 import { access, constants, stat } from "node:fs/promises";
 import { basename, delimiter, isAbsolute, join } from "node:path";
 import { AppError } from "../../../shared/errors.ts";
-import { inOneLine, runProcess } from "../../run-process.ts";
+import { inOneLine, type ProcessError, runProcess } from "../../run-process.ts";
 
 /** An error quotes at most this many characters, because a tool may print megabytes. */
 const MAX_QUOTED = 2000;
@@ -79,7 +78,7 @@ export async function runTool(run: ToolRun): Promise<{ stdout: string; stderr: s
 }
 
 function failureReason(
-  { code, killed = false, signal }: ExecFileException,
+  { code, killed = false, signal }: ProcessError,
   { timeoutMs, maxBytes }: Pick<Required<ToolRun>, "timeoutMs" | "maxBytes">,
   stderr: string,
 ): string {

@@ -163,7 +163,7 @@ export class RegistryClient {
     const scope = (): string => `${url.origin} ${name.repository}`;
     const earlier = this.#authorizations.get(scope()) ?? null;
     let authorization = earlier;
-    for (let redirects = 0; redirects <= MAX_REDIRECTS; ) {
+    for (let redirects = 0; redirects <= MAX_REDIRECTS;) {
       const headers = { accept: MANIFEST_TYPES, ...(authorization !== null && { authorization: authorization.value }) };
       const response = await this.#request(url, { method, headers }, streamed);
       const { status, headers: responseHeaders } = response;

@@ -83,7 +83,7 @@ export function fleetEventsCommand(context: CliContext): Command {
     };
     printNew(events);
     context.printNotes("warning", warnings);
-    for (let last = found.at(-1)?.row ?? 0; context.isOutputClosed?.() !== true; ) {
+    for (let last = found.at(-1)?.row ?? 0; context.isOutputClosed?.() !== true;) {
       await pause(POLL_MS);
       const isUnseen = (event: EventView) => (last === 0 ? isNew(event) : event.row > last);
       const answer = await outlastHub(context, hub, () => readEvents(hub, { site, isNew: isUnseen }));

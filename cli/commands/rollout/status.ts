@@ -148,7 +148,7 @@ export async function watchRollout(
   const began = performance.now();
   let reasonsUntil = began;
   let advice: string | undefined;
-  for (let printed = ""; ; ) {
+  for (let printed = ""; ;) {
     const answer = await outlastHub(context, client, readRun, end);
     const run = answer.kind === "answer" ? answer.value : "the hub does not answer, so the state of the run is unknown";
     // A watch can last for days, and "tomorrow" must stay true.

@@ -40,7 +40,7 @@ export async function followAction(
   if (answer instanceof AppError && MISTAKES.has(answer.code)) throw answer;
   if (answer instanceof AppError && REFUSALS.has(answer.code))
     return { site, result: "refused", message: message(), run: null };
-  for (let heardAt = performance.now(); performance.now() - heardAt < patienceMs; ) {
+  for (let heardAt = performance.now(); performance.now() - heardAt < patienceMs;) {
     if (hasEnded(answer)) break;
     onWait(message());
     if (!(answer instanceof AppError)) id = answer.run?.id;

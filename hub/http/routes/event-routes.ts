@@ -56,7 +56,7 @@ async function findEvents(
   const end = until === undefined ? Number.POSITIVE_INFINITY : Date.parse(until);
   const size = who === undefined && until === undefined ? limit : EVENTS_PER_READ;
   const events: StoredEvent[] = [];
-  for (let last = before; ; ) {
+  for (let last = before; ;) {
     const rows = await hub.events({
       limit: size,
       ...(site !== undefined && { site }),

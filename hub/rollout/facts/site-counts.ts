@@ -197,7 +197,7 @@ export class SiteCounts {
     const [begin, end] = wave === null ? [0, joined] : [this.#begins[wave] ?? 0, this.#begins[wave + 1] ?? 0];
     const planned = this.#kinds.indexOf(kind, Math.max(begin, after + 1));
     if (planned !== -1 && planned < end) return planned;
-    for (let from = Math.max(joined, after + 1); ; ) {
+    for (let from = Math.max(joined, after + 1); ;) {
       const index = this.#kinds.indexOf(kind, from);
       if (index === -1) return Number.POSITIVE_INFINITY;
       if (wave === null || this.#waveOf[index] === wave) return index;

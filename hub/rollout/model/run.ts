@@ -162,10 +162,7 @@ export function rulesOf({ lateSites, spec }: Pick<Run, "lateSites" | "spec">): S
 
 /** Says how far a run has come. A pause, a revert or a newer run does not change the stage. */
 export type Stage =
-  | { kind: "planned" }
-  | { kind: "preparing" }
-  | { kind: "rolling"; wave: number }
-  | { kind: "completed"; at: number };
+  { kind: "planned" } | { kind: "preparing" } | { kind: "rolling"; wave: number } | { kind: "completed"; at: number };
 
 /** A person, a gate, crashes or a restore can pause a run. The pause lasts until `resume`. */
 export type Pause =

@@ -45,12 +45,12 @@ const changes = fc.array(
   { maxLength: 30 },
 );
 
-it("does not depend on the order of the changes, and is valid for the hub", () => {
-  fc.assert(
-    fc.property(changes, fc.infiniteStream(fc.nat()), (list, order) => {
+it("does not depend on the order of the changes, and is valid for the hub", async () => {
+  await fc.assert(
+    fc.property(changes, fc.iterator(fc.nat()), (list, order) => {
       const distinct = [...new Map(list.map((item) => [item.object.toWellFormed(), item])).values()];
       const diff = buildDiff(distinct);
-      const shuffled = distinct.map((item) => ({ item, at: order.next().value })).toSorted((a, b) => a.at - b.at);
+      const shuffled = distinct.map((item) => ({ item, at: order.next().value ?? 0 })).toSorted((a, b) => a.at - b.at);
       expect(hashDiff(buildDiff(shuffled.map(({ item }) => item)))).toBe(hashDiff(diff));
       const sent: unknown = JSON.parse(stringifySorted(diff));
       expect(verifyDiff(sent, hashDiff(diff), "s-1")).toEqual(diff);

@@ -60,11 +60,11 @@ describe("the time of a hold", () => {
     expect([words.length <= 200, words.isWellFormed()]).toEqual([true, true]);
   });
 
-  it("is not extended by restarts, and loses little time to them", () => {
+  it("is not extended by restarts, and loses little time to them", async () => {
     const asked = request("a", { forMs: 2 * HOUR });
     const charge = 60_000;
     const lives = fc.array(fc.integer({ min: 0, max: HOUR }), { minLength: 1, maxLength: 200 });
-    fc.assert(
+    await fc.assert(
       fc.property(lives, (times) => {
         let disk = countAhead(updateHold(null, [asked], 0) as MaintenanceHold, charge);
         let ran = 0;

@@ -10,9 +10,9 @@ describe("nextDelay", () => {
     expect(ceilings).toEqual([60, 1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 900, 900]);
   });
 
-  it("is between zero and the ceiling after any number of attempts", () => {
+  it("is between zero and the ceiling after any number of attempts", async () => {
     const chance = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(5000), chance, (attempt, drawn) => {
         const delay = nextDelay(attempt, drawn, PRODUCTION);
         expect(delay).toBe(Math.floor(drawn * nextDelay(attempt, 1, PRODUCTION)));

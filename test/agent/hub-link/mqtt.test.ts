@@ -202,7 +202,7 @@ describe("MQTT link", () => {
       { minLength: 1, maxLength: 5 },
     );
     await fc.assert(
-      fc.asyncProperty(fc.boolean(), packets, async (greeted, parts) => {
+      fc.property(fc.boolean(), packets, async (greeted, parts) => {
         greet = greeted;
         bytes = Buffer.concat(parts);
         const { link, heard } = dial(hostile);

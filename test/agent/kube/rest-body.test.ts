@@ -11,8 +11,8 @@ const object = (data: Record<string, string>): KubeObject => ({
 });
 
 describe("the body of an apply", () => {
-  test("is JSON that YAML reads in the same way", () => {
-    fc.assert(
+  test("is JSON that YAML reads in the same way", async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string({ unit: anyCharacter }), fc.string({ unit: anyCharacter })), (data) => {
         const body = applyBody(object(data));
         expect(JSON.parse(body)).toEqual(object(data));

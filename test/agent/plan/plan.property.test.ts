@@ -65,8 +65,8 @@ describe("for any cluster and inventory", () => {
     now: 0,
   });
 
-  it("deletes no desired, foreign or unlisted object, and stays below the limit", () => {
-    fc.assert(
+  it("deletes no desired, foreign or unlisted object, and stays below the limit", async () => {
+    await fc.assert(
       fc.property(world, (given) => {
         const input = inputOf(given);
         const { steps } = planned(input.desired, input);
@@ -83,8 +83,8 @@ describe("for any cluster and inventory", () => {
     );
   });
 
-  it("needs nothing after all steps are done", () => {
-    fc.assert(
+  it("needs nothing after all steps are done", async () => {
+    await fc.assert(
       fc.property(world, (given) => {
         let input = inputOf({ ...given, unseen: false, share: 1 });
         for (let round = 0; round < 3; round += 1) input = afterwards(input);
@@ -94,8 +94,8 @@ describe("for any cluster and inventory", () => {
     );
   });
 
-  it("plans the same steps for the same input, in any order of the objects", () => {
-    fc.assert(
+  it("plans the same steps for the same input, in any order of the objects", async () => {
+    await fc.assert(
       fc.property(world, (given) => {
         const input = inputOf(given);
         expect(planned(input.desired, input)).toEqual(planned(input.desired, input));

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { kindNamed } from "../../lab/kube/catalog.ts";
 import { uidOf } from "../../lab/kube/store.ts";
-import { fc } from "../../support/property.ts";
+import { fc, unbiasedSample } from "../../support/property.ts";
 import { waitUntil } from "../../support/wait.ts";
 import { PASSWORD_BUNDLE, recordWithPassword } from "./password-bundle.ts";
 import { PasswordJudge } from "./password-judge.ts";
@@ -52,7 +52,7 @@ const stepNames = fc.oneof(fc.constantFrom<StepName>("all goes well", "the passw
 });
 const stories = fc.array(fc.tuple(stepNames, fc.nat(20)), { minLength: 10, maxLength: 10 });
 
-it.each(fc.sample(stories, { numRuns: STORIES, unbiased: true }).map((steps) => ({ steps })))(
+it.each((await unbiasedSample(stories, STORIES)).map((steps) => ({ steps })))(
   "a password reaches its server, and what was pruned stays pruned: story %#",
   async ({ steps }) => {
     const shop = await openShop({ bundle: PASSWORD_BUNDLE });

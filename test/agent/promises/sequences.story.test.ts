@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { kindNamed } from "../../lab/kube/catalog.ts";
-import { fc } from "../../support/property.ts";
+import { fc, unbiasedSample } from "../../support/property.ts";
 import { DEADLINE_MS, HOLD_MS, PHASES } from "./phased-bundle.ts";
 import { openShop, type Shop } from "./shop.ts";
 
@@ -51,7 +51,7 @@ const stories = fc.record({
 });
 
 // Each story is a test with a cluster of its own, which ends with it.
-it.each(fc.sample(stories, { numRuns: STORIES, unbiased: true }))(
+it.each(await unbiasedSample(stories, STORIES))(
   "an update keeps its order, and never goes back past a migration: story %#",
   async (plot) => {
     const shop = await openShop(plot);

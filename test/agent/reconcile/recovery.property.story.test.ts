@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
-import { fc } from "../../support/property.ts";
+import { fc, unbiasedSample } from "../../support/property.ts";
 import { deployment, labSite } from "./lab-site.ts";
 import { map, ORDER_ROOT, type OrderSite } from "./order.ts";
 import { claim, claimsIn, definition, reach, statefulSet, volumes, withPod } from "./recovery.ts";
@@ -116,7 +116,7 @@ async function playFailure(
 }
 
 // Each story is a test with a cluster of its own, which ends with it.
-it.each(fc.sample(stories, { numRuns: STORIES, unbiased: true }))(
+it.each(await unbiasedSample(stories, STORIES))(
   "after any failed version a good one installs, and no claim is deleted: story %#",
   async (story) => {
     const { first, failed, last, spare } = story;

@@ -155,26 +155,26 @@ describe("for any assignments and results", () => {
     }
   }
 
-  function forEachDecision(
+  async function forEachDecision(
     check: (step: ReturnType<typeof play> extends Generator<infer Step> ? Step : never) => void,
   ) {
     const turns = fc.array(fc.tuple(words, move), { maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(turns, (steps) => [...play(steps)].forEach(check)),
       { numRuns: 2000 },
     );
   }
 
-  it("no version below the floor starts, unless the site ran it before", () => {
-    forEachDecision(({ decision, before, marks }) => {
+  it("no version below the floor starts, unless the site ran it before", async () => {
+    await forEachDecision(({ decision, before, marks }) => {
       if (decision.do !== "start" || marks === null) return;
       const own = [before?.committed, before?.previous].some((state) => state?.digest === decision.state.digest);
       expect(own || compareVersionOrder(decision.state.pair, marks.floor) >= 0).toBe(true);
     });
   });
 
-  it("a failed version starts again for a retry only, and a committed one never counts as failed", () => {
-    forEachDecision(({ decision, before, after }) => {
+  it("a failed version starts again for a retry only, and a committed one never counts as failed", async () => {
+    await forEachDecision(({ decision, before, after }) => {
       const { committed: last = null, failed = [] } = after ?? {};
       expect(failed.some((entry) => last !== null && entry.digest === last.digest)).toBe(false);
       if (decision.do !== "start") return;
@@ -185,8 +185,8 @@ describe("for any assignments and results", () => {
     });
   });
 
-  it("a site with a committed version is never left failed", () => {
-    forEachDecision(({ after }) => {
+  it("a site with a committed version is never left failed", async () => {
+    await forEachDecision(({ after }) => {
       if (after === null || after.committed === null) return;
       expect(after.state).not.toBe("failed");
       if (["committed", "reverting", "reverted"].includes(after.state))
@@ -197,8 +197,8 @@ describe("for any assignments and results", () => {
     });
   });
 
-  it("after an irreversible phase no older version runs until the next commit", () => {
-    forEachDecision(({ before, after }) => {
+  it("after an irreversible phase no older version runs until the next commit", async () => {
+    await forEachDecision(({ before, after }) => {
       if (before?.passed === undefined || after === null) return;
       expect(compareVersionOrder(after.running.pair, before.passed.pair)).toBeGreaterThanOrEqual(0);
       expect(after.passed !== undefined || after.state === "committed").toBe(true);

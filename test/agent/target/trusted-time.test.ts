@@ -66,9 +66,9 @@ describe("the time that a site trusts", () => {
     ).toEqual({ synced: false, now: "2026-10-01" });
   });
 
-  it("never lowers the minimum time, nor raises it above a synced clock", () => {
+  it("never lowers the minimum time, nor raises it above a synced clock", async () => {
     const moment = fc.integer({ min: 0, max: at("2037-01-01T00:00:00Z") });
-    fc.assert(
+    await fc.assert(
       fc.property(moment, fc.array(fc.tuple(moment, fc.boolean(), fc.array(moment))), (start, days) => {
         let minimumTime = start;
         for (const [now, synced, created] of days) {

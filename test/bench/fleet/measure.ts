@@ -25,7 +25,7 @@ export async function timed(work: () => Promise<unknown>): Promise<number> {
 
 /** Resolves when what came before has no more effect on the hub. */
 export async function atRest({ program }: RunningHub): Promise<void> {
-  for (let before = cpuOf(program.pid); ; ) {
+  for (let before = cpuOf(program.pid); ;) {
     await setTimeout(1_000);
     const now = cpuOf(program.pid);
     if (now - before < REST_CPU_MS) return;

@@ -38,7 +38,7 @@ const VALUES = [
   "- a",
   "a: b",
   "-----BEGIN\nkey\n-----END\n",
-  ...fc.sample(fc.string({ unit, minLength: 1, maxLength: 12 }), 150),
+  ...(await fc.sample(fc.string({ unit, minLength: 1, maxLength: 12 }), { numRuns: 150 })),
 ];
 
 /** The texts of a Secret, as its Pods read them. */

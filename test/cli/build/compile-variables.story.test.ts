@@ -67,7 +67,7 @@ test.each<[string, Json]>([
   expect(policy.minAgent).toBeUndefined();
 });
 
-test("only declared variables are replaced, in any text", () => {
+test("only declared variables are replaced, in any text", async () => {
   const piece = fc.constantFrom(
     "$",
     "{",
@@ -82,7 +82,7 @@ test("only declared variables are replaced, in any text", () => {
     "x",
     "\n",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 14 }), (pieces) => {
       const text = `>${pieces.join("")}`;
       const meant = text.replaceAll(/\$\$\{|\$\{(REGION|PORT)\}/g, (_, name?: string) =>
@@ -173,7 +173,7 @@ test("a value in a JSON patch has the type of the patched field", () => {
   ]);
 });
 
-test("agents of today render published bundles like agents of 0.1.0", () => {
+test("agents of today render published bundles like agents of 0.1.0", async () => {
   const piece = fc.constantFrom(
     "$",
     "{",
@@ -196,7 +196,7 @@ test("agents of today render published bundles like agents of 0.1.0", () => {
       return null;
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 8 }), fc.array(piece, { maxLength: 3 }), (text, key) => {
       const data = { [`key-${key.join("")}`]: text.join("") };
       const before = outcome(substituteOf010, data);

@@ -19,8 +19,8 @@ test("no text controls the terminal", () => {
   expect(formatDetails([["a\u061cb\u001b", HOSTILE]])).toEqual(["a b   ok ]0;owned  2J gnp  root"]);
 });
 
-test("a table fits into a terminal, and the names of its rows stay whole", () => {
-  fc.assert(
+test("a table fits into a terminal, and the names of its rows stay whole", async () => {
+  await fc.assert(
     fc.property(rows, fc.integer({ min: 60, max: 120 }), (cells, columns) => {
       for (const line of formatTable(cells, { columns, hasColour: false })) {
         expect(displayWidth(line)).toBeLessThanOrEqual(columns);
@@ -59,7 +59,7 @@ test("wide characters take two columns, and accents none", () => {
   expect(["s-1", "東京", "Zu\u0308rich", "✅"].map(displayWidth)).toEqual([3, 4, 6, 2]);
 });
 
-test("CSV holds every text, and no formula", () => {
+test("CSV holds every text, and no formula", async () => {
   expect(
     formatCsv([
       ["site", "note"],
@@ -68,7 +68,7 @@ test("CSV holds every text, and no formula", () => {
     ]),
   ).toEqual(["site,note", `s-1,"'=HYPERLINK(""http://evil"")"`, 's-2,"a, b"']);
   expect(formatCsv([["s-1", "Main St 1;=1+1;x"]])).toEqual([`s-1,"Main St 1;'=1+1;x"`]);
-  fc.assert(
+  await fc.assert(
     fc.property(rows, (cells) => {
       const text = formatCsv(cells).join("\r\n");
       const read: string[][] = parse(text, { skipEmptyLines: false, relaxColumnCount: false });
@@ -106,5 +106,5 @@ test.each(["1.1", "1.2"] as const)("YAML %s reads back each text, and none contr
   for (const text of ["no", "1:30", "0644", "0o7", "2026-01-01", "all:\n\tmake\n", "a\n\n", "a\nb ", HOSTILE])
     check(text);
   const unit = fc.oneof(anyCharacter, fc.constantFrom(..." \t\n\r#:-'\"\\\u0085\u2028"));
-  fc.assert(fc.property(fc.string({ unit }), check));
+  await fc.assert(fc.property(fc.string({ unit }), check));
 });

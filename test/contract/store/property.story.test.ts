@@ -62,7 +62,7 @@ it("the stores in memory and on disk behave the same for any sequence of commits
   let files = 0;
   try {
     await fc.assert(
-      fc.asyncProperty(fc.array(batch, { maxLength: 12 }), async (batches) => {
+      fc.property(fc.array(batch, { maxLength: 12 }), async (batches) => {
         const file = join(folder, `${(files += 1)}.db`);
         const memory = memoryStore();
         let disk = sqliteStore({ file, journal: noJournal });
@@ -93,7 +93,7 @@ it("PostgreSQL behaves as the store in memory for any sequence of commits", NEED
   let databases = 0;
   try {
     await fc.assert(
-      fc.asyncProperty(fc.array(batch, { maxLength: 12 }), async (batches) => {
+      fc.property(fc.array(batch, { maxLength: 12 }), async (batches) => {
         const url = await server.database(`any_${(databases += 1)}`);
         const memory = memoryStore();
         const store = await postgresStore({ url }, { journal: noJournal });

@@ -64,7 +64,7 @@ describe("embedded broker with random packets", () => {
 
   it("keeps working, closes the connections, and accepts nothing for other topics", async () => {
     const before = openSockets();
-    await fc.assert(fc.asyncProperty(hostileBytes(), fc.integer({ min: 1, max: 400 }), fc.boolean(), throwAt), {
+    await fc.assert(fc.property(hostileBytes(), fc.integer({ min: 1, max: 400 }), fc.boolean(), throwAt), {
       numRuns: 400,
     });
     for (const [{ topic, client }] of onMessage.mock.calls) {

@@ -69,7 +69,7 @@ export interface Raw {
 export async function raw(url: string): Promise<Raw> {
   const socket = connect(Number(new URL(url).port), "127.0.0.1");
   let bytes = Buffer.alloc(0);
-  socket.on("data", (chunk) => {
+  socket.on("data", (chunk: Buffer) => {
     bytes = Buffer.concat([bytes, chunk]);
   });
   socket.on("error", () => undefined);

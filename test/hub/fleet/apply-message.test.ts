@@ -215,8 +215,8 @@ describe("any messages in any order", () => {
     boot.map(answer),
   );
 
-  it("numbers never fall, and the newest report is kept", () => {
-    fc.assert(
+  it("numbers never fall, and the newest report is kept", async () => {
+    await fc.assert(
       fc.property(fc.array(anyMessage), (messages) => {
         const site = after(messages);
         const numbers = messages.flatMap((each) => (each.kind === "report" ? [each.body.number] : []));
@@ -227,8 +227,8 @@ describe("any messages in any order", () => {
     );
   });
 
-  it("a repeated message has the same result as one message at the later time", () => {
-    fc.assert(
+  it("a repeated message has the same result as one message at the later time", async () => {
+    await fc.assert(
       fc.property(fc.array(anyMessage), anyMessage, (messages, last) => {
         const once = applyMessage(after(messages), last, 500_000);
         const heardAt = last.kind === "presence" ? once.heardAt : 600_000;
@@ -237,8 +237,8 @@ describe("any messages in any order", () => {
     );
   });
 
-  it("the input is not changed", () => {
-    fc.assert(
+  it("the input is not changed", async () => {
+    await fc.assert(
       fc.property(fc.array(anyMessage), anyMessage, (messages, last) => {
         const before = after(messages);
         const copy = structuredClone(before);

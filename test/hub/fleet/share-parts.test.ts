@@ -13,13 +13,13 @@ const { text } = fc.letrec<{ text: string }>((tie) => ({
   ),
 }));
 
-test("no value differs for the parts that it shares with its neighbours", () => {
+test("no value differs for the parts that it shares with its neighbours", async () => {
   const keepsAll = fc.property(fc.array(text, { minLength: 8 }), (texts) => {
     const share = sharingParts();
     const shared = texts.map((each) => share(JSON.parse(each)));
     expect(JSON.stringify(shared)).toBe(JSON.stringify(JSON.parse(`[${texts}]`)));
   });
-  fc.assert(keepsAll, { seed: 1, numRuns: 500 });
+  await fc.assert(keepsAll, { seed: 1, numRuns: 500 });
 });
 
 test("an equal part is kept once, although the rest differs", () => {

@@ -71,7 +71,7 @@ test("no signed report or event of one site breaks a view of the fleet", async (
   const errors: string[] = [];
   const printError = (line: string) => void errors.push(line);
   const terminal = { folder: ".", now: lab.clock.now(), print: () => {}, printError, env: { SKERRY_HUB: api.url } };
-  for (const [report, event] of messages(shortenDigest(lab.run("pos-1").run.target.digest))) {
+  for (const [report, event] of await messages(shortenDigest(lab.run("pos-1").run.target.digest))) {
     site.number += 1;
     await site.say("up/event", { boot: site.boot, events: [{ ...event, number: site.number }] });
     await site.say("up/report", { ...report, boot: site.boot, number: site.number });

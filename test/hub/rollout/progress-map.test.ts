@@ -6,9 +6,9 @@ import { fc } from "../../support/property.ts";
 
 const changes = fc.array(fc.tuple(fc.constantFrom("a", "b", "c", "d", "e"), fc.nat(9)), { maxLength: 4 });
 
-it("a progress map never changes, and each new version knows what changed since an earlier one", () => {
+it("a progress map never changes, and each new version knows what changed since an earlier one", async () => {
   const first = pendingProgress(0, 0);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(), changes), { maxLength: 12 }), (story) => {
       const versions = [{ map: ProgressMap.of([["a", first]]), expected: new Map([["a", first]]) }];
       for (const [number, changed] of story) {
@@ -26,9 +26,9 @@ it("a progress map never changes, and each new version knows what changed since 
   );
 });
 
-it("the deadline heap returns each index once, at its earliest deadline", () => {
+it("the deadline heap returns each index once, at its earliest deadline", async () => {
   const deadlines = fc.array(fc.tuple(fc.nat(5), fc.integer({ min: 1, max: 30 })), { maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(deadlines, fc.nat(5)), { maxLength: 20 }), (story) => {
       const heap = new DeadlineHeap();
       const expected = new Map<number, number>();

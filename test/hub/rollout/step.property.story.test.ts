@@ -149,9 +149,9 @@ function hubWithRun(more: object): FakeHub {
   return hub;
 }
 
-it("a second step decides nothing new, and a stored run decides the same", () => {
+it("a second step decides nothing new, and a stored run decides the same", async () => {
   const phases = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(events, { minLength: 1, maxLength: 60 }), rules, (story, more) => {
       const hub = hubWithRun(more);
       for (const event of story) {

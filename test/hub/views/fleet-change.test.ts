@@ -53,8 +53,8 @@ function shown(view: FleetView) {
   return { ...view, now: null, sites: view.sites.map((site) => ({ ...site, reportAgeSeconds: null })) };
 }
 
-it("a page that applies the changes has the view of the hub", () => {
-  fc.assert(
+it("a page that applies the changes has the view of the hub", async () => {
+  await fc.assert(
     fc.property(fc.array(view, { minLength: 2, maxLength: 4 }), ([first, ...others]) => {
       if (first === undefined) return;
       let page = first;
@@ -99,8 +99,8 @@ it("nothing is sent if only the clock has changed; the age of a missing report i
   expect(fleetChange(viewAt(0, 20), viewAt(1, 20))?.sites).toEqual([{ id: "s-1", reportAgeSeconds: 75_601 }]);
 });
 
-it("kept views of sites are those that would be made again", () => {
-  fc.assert(
+it("kept views of sites are those that would be made again", async () => {
+  await fc.assert(
     fc.property(fc.array(fleet, { minLength: 2, maxLength: 4 }), (snapshots) => {
       const kept = new SiteViews();
       let members: Snapshot["members"] = [];

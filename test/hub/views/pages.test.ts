@@ -83,14 +83,14 @@ test("an open page gets nothing while only time passes, and then only what has c
   });
 });
 
-test("a page that applies a patch has the value of the hub", () => {
+test("a page that applies a patch has the value of the hub", async () => {
   const value = fc.object({
     key: fc.constantFrom("a", "0", "constructor", "__proto__"),
     values: [fc.constantFrom(null, 0, "", "x")],
     maxDepth: 3,
     maxKeys: 3,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(value, value, (before, after) => {
       const patched = applyPatch(overTheWire(before), overTheWire(patchBetween(before, after)));
       expect(patched).toEqual(overTheWire(after));

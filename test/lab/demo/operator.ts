@@ -20,7 +20,9 @@ export async function seatOperator({ dir, fleet, hub, sites }: Stage): Promise<O
   const env = { ...process.env, PATH: `${join(dir, "bin")}:${process.env["PATH"]}` };
   const type: Operator["type"] = (command) =>
     new Promise((resolve) => {
-      exec(`(${command}\n) 2>&1`, { cwd: fleet.dir, env }, (error, text) => resolve({ code: error?.code ?? 0, text }));
+      exec(`(${command}\n) 2>&1`, { cwd: fleet.dir, env }, (error, text) =>
+        resolve({ code: Number(error?.code ?? 0), text }),
+      );
     });
   const must = async (command: string): Promise<string> => {
     const { code, text } = await type(command);

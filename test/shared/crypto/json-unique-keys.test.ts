@@ -7,7 +7,7 @@ const read = (text: string) => parseJsonUniqueKeys(text, "statement");
 /** Characters that the reader could mistake for the end of a text, or for a key. */
 const tricky = fc.string({ unit: fc.constantFrom('"', "\\", ":", ",", "{", "}", " ", "a", "\n", "é") });
 
-it("reads any JSON, in any layout", () => {
+it("reads any JSON, in any layout", async () => {
   const value = fc.letrec((tie) => ({
     any: fc.oneof(
       { depthSize: "small" },
@@ -18,7 +18,7 @@ it("reads any JSON, in any layout", () => {
       fc.dictionary(tricky, tie("any"), { maxKeys: 4 }),
     ),
   })).any;
-  fc.assert(
+  await fc.assert(
     fc.property(value, fc.constantFrom("", " ", "\n\t"), (each, space) => {
       expect(read(JSON.stringify(each, undefined, space))).toEqual(each);
     }),

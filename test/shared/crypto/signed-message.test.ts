@@ -71,8 +71,8 @@ describe("the format", () => {
     expect(bytes.every((byte) => byte < 0x80)).toBe(true);
   });
 
-  it("carries any JSON, in both formats", () => {
-    fc.assert(
+  it("carries any JSON, in both formats", async () => {
+    await fc.assert(
       fc.property(fc.json(), fc.constantFrom("plain", "deflate"), (json, format) => {
         fc.pre(!mayBeMisread(json));
         expect(open(encode(json, format)).json).toEqual(JSON.parse(json));
@@ -215,7 +215,7 @@ describe("keys of messages", () => {
   });
 });
 
-it("returns JSON or throws an AppError for any bytes", () => {
+it("returns JSON or throws an AppError for any bytes", async () => {
   const start = deflateRawSync(JSON_TEXT, { dictionary: Buffer.from(compressionDictionary(1)) });
   const body = fc.oneof(
     fc.uint8Array({ maxLength: 300 }),
@@ -223,14 +223,14 @@ it("returns JSON or throws an AppError for any bytes", () => {
       .tuple(fc.nat({ max: start.length }), fc.uint8Array({ maxLength: 20 }))
       .map(([cut, rest]) => Buffer.concat([start.subarray(0, cut), rest])),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat({ max: 2 }), body, (format, bytes) => {
       const code = refusal(() => open(handmade(format, bytes), { maxInflated: 4096 }));
       expect(["accepted", "malformed", "too-large"]).toContain(code);
     }),
     { numRuns: 3000 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       expect(["malformed", "signature"]).toContain(refusal(() => open(bytes)));
     }),
@@ -245,11 +245,11 @@ describe("a message without a signature", () => {
     expect(openUnsigned({ ...caps, bytes: encodeUnsigned(JSON_TEXT, format) })).toEqual(JSON.parse(JSON_TEXT));
   });
 
-  it("has a limited size, and is refused for any other error", () => {
+  it("has a limited size, and is refused for any other error", async () => {
     const long = encodeUnsigned(JSON.stringify("a".repeat(500)), "deflate");
     expect(refusal(() => openUnsigned({ ...caps, bytes: long }))).toBe("too-large");
     expect(refusal(() => openUnsigned({ ...caps, bytes: Buffer.alloc(201) }))).toBe("too-large");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         expect(["accepted", "malformed", "too-large"]).toContain(refusal(() => openUnsigned({ ...caps, bytes })));
       }),

@@ -128,7 +128,7 @@ describe("other files", () => {
   });
 });
 
-it("returns a key or throws an AppError for any input", () => {
+it("returns a key or throws an AppError for any input", async () => {
   const valid = files.map((file) => bytesOf(file.privateText));
   const mutated = fc
     .tuple(fc.constantFrom(...valid), fc.nat(), fc.uint8Array({ minLength: 1, maxLength: 8 }), fc.nat({ max: 40 }))
@@ -137,14 +137,14 @@ it("returns a key or throws an AppError for any input", () => {
       copy.set(put, at % (copy.length - put.length));
       return copy.subarray(0, copy.length - (cut < 20 ? 0 : cut));
     });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(mutated, fc.uint8Array()), (bytes) => {
       refusal(() => parsePrivateKey(armor(LABEL, bytes)));
     }),
     { numRuns: 2000 },
   );
   const pem = fc.string().map((body) => `-----BEGIN PRIVATE KEY-----\n${body}\n-----END PRIVATE KEY-----\n`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), pem), (text) => {
       expect(refusal(() => parsePrivateKey(text))).not.toBe("accepted");
     }),

@@ -141,7 +141,7 @@ describe("raw ed25519 keys", () => {
   });
 });
 
-it("returns a key or throws an AppError for any input", () => {
+it("returns a key or throws an AppError for any input", async () => {
   const wires = files.map((file) => wireOf(file.publicLine));
   const mutated = fc
     .tuple(fc.constantFrom(...wires), fc.nat(), fc.uint8Array({ maxLength: 8 }))
@@ -153,7 +153,7 @@ it("returns a key or throws an AppError for any input", () => {
   const prefixed = fc
     .tuple(fc.constantFrom("ssh-ed25519", "ssh-rsa", "ecdsa-sha2-nistp256"), fc.uint8Array())
     .map(([type, rest]) => Buffer.concat([sshString(type), rest]));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array(), mutated, prefixed), (wire) => {
       if (refusal(() => publicKeyFromWire(wire)) === "accepted") {
         expect(Buffer.from(publicKeyFromWire(wire).wire).equals(wire)).toBe(true);
@@ -161,7 +161,7 @@ it("returns a key or throws an AppError for any input", () => {
     }),
     { numRuns: 3000 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.string({ unit: anyCharacter })), (line) => {
       expect(refusal(() => parsePublicKey(line))).not.toBe("accepted");
     }),

@@ -42,8 +42,8 @@ it.each(["YQ", "YQ=", "YR==", "YQ==\n", " YQ==", "Y-==", "YQ==YQ=="])("strictBas
 });
 
 describe("armor", () => {
-  it("keeps all bytes", () => {
-    fc.assert(
+  it("keeps all bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 500 }), (bytes) => {
         expect([...dearmor("X", armor("X", bytes), "sample")]).toEqual([...bytes]);
       }),

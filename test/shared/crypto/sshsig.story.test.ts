@@ -187,7 +187,7 @@ it("comes to the same result in other threads, for this message and namespace on
   }
 });
 
-it("returns a key or throws an AppError for any input", () => {
+it("returns a key or throws an AppError for any input", async () => {
   const valid = keys.map((key) => signSsh(MESSAGE, NAMESPACE, key));
   const bytes = valid.map((text) => dearmor(LABEL, text, "signature"));
   const put = fc.uint8Array({ minLength: 1, maxLength: 6 });
@@ -203,7 +203,7 @@ it("returns a key or throws an AppError for any input", () => {
       return text.slice(0, start) + change + text.slice(start + cut);
     });
   const random = fc.uint8Array().map((blob) => armor(LABEL, Buffer.concat([Buffer.from("SSHSIG\0\0\0\x01"), blob])));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(mutatedBytes, mutatedText, random, fc.string()), (text) => {
       const code = check(text);
       if (code === "accepted") expect(bytes.some((blob) => blob.equals(dearmor(LABEL, text, "signature")))).toBe(true);

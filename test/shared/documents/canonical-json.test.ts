@@ -65,8 +65,8 @@ describe("canonical JSON", () => {
     expect(code('{"a":1}\n', 7)).toBe("too-large");
   });
 
-  it("is stable: reading and writing keep the bytes and the value", () => {
-    fc.assert(
+  it("is stable: reading and writing keep the bytes and the value", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue({ maxDepth: 6 }), (value) => {
         const text = canonicalJson(value);
         fc.pre(!text.includes('"__proto__":') && !mayBeMisread(text));
@@ -77,8 +77,8 @@ describe("canonical JSON", () => {
     );
   });
 
-  it("has one form for a value, whatever the order of its keys", () => {
-    fc.assert(
+  it("has one form for a value, whatever the order of its keys", async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 2 })), (value) => {
         const turned = Object.fromEntries(Object.entries(value).toReversed());
         expect(canonicalJson(turned)).toBe(canonicalJson(value));
@@ -92,9 +92,9 @@ function nested(levels: number): string {
 }
 
 describe("equalJson", () => {
-  it("agrees with the canonical form", () => {
+  it("agrees with the canonical form", async () => {
     const small = fc.jsonValue({ maxDepth: 2 }).map((value) => JSON.parse(JSON.stringify(value)) as unknown);
-    fc.assert(
+    await fc.assert(
       fc.property(small, small, fc.boolean(), (a, b, isOne) => {
         const other = isOne ? structuredClone(a) : b;
         expect(equalJson(a, other)).toBe(stringifySorted(a) === stringifySorted(other));

@@ -27,14 +27,14 @@ it.each<[string, string[], string, string | undefined]>([
   expect(patternFor(patterns.toReversed(), bundle)).toBe(expected);
 });
 
-it("the most specific matching delegation decides", () => {
+it("the most specific matching delegation decides", async () => {
   const word = fc.stringMatching(/^[a-c]{1,4}$/);
   const pattern = fc.oneof(
     word,
     word.map((text) => `${text}*`),
     fc.constant("*"),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(pattern, { maxLength: 6 }), word, (patterns, bundle) => {
       const matching = patterns.filter((each) => new RegExp(`^${each.replace("*", ".*")}$`).test(bundle));
       const pattern = patternFor(patterns, bundle);

@@ -39,8 +39,8 @@ const selector: fc.Arbitrary<LabelSelector> = fc.oneof(
 );
 
 describe("a selector", () => {
-  it("agrees with a simple implementation for any labels", () => {
-    fc.assert(
+  it("agrees with a simple implementation for any labels", async () => {
+    await fc.assert(
       fc.property(selector, labels, (wanted, given) => {
         expect(matchesLabels(wanted, given)).toBe(oracle(wanted, given));
       }),

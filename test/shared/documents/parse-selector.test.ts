@@ -34,7 +34,7 @@ test.each([
   expect(() => parseSelector(text)).toThrow(/is not a label selector/);
 });
 
-test("it selects what the API server selects", () => {
+test("it selects what the API server selects", async () => {
   const key = fc.constantFrom("ring", "role");
   const value = fc.constantFrom("lab", "store", "x-1");
   const set = fc.tuple(key, fc.constantFrom(" in ", " notin "), fc.array(value, { minLength: 1, maxLength: 3 }));
@@ -45,7 +45,7 @@ test("it selects what the API server selects", () => {
     key.map((name) => `!${name}`),
   );
   const labels = fc.dictionary(key, value, { noNullPrototype: true });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(term, { maxLength: 4 }), labels, (terms, given) => {
       const text = terms.join(",");
       const object: KubeObject = { apiVersion: "v1", kind: "Site", metadata: { name: "s", labels: given } };

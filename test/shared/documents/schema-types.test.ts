@@ -45,9 +45,9 @@ describe("durations", () => {
     if (expected !== null) expect(durationMs(text)).toBe(expected);
   });
 
-  it("are the sum of their parts", () => {
+  it("are the sum of their parts", async () => {
     const parts = fc.tuple(fc.nat(99), fc.nat(99), fc.nat(99), fc.nat(99));
-    fc.assert(
+    await fc.assert(
       fc.property(parts, ([d, h, m, s]) => {
         const text = `${d}d${h}h${m}m${s}s`;
         expect(accepts(duration, text)).toBe(true);
@@ -77,9 +77,9 @@ describe("times", () => {
     expect(accepts(timestamp, text)).toBe(expected);
   });
 
-  it("are written with whole seconds, and read back", () => {
+  it("are written with whole seconds, and read back", async () => {
     const moments = fc.date({ min: new Date(0), max: new Date("9999-12-31T23:59:59Z"), noInvalidDate: true });
-    fc.assert(
+    await fc.assert(
       fc.property(moments, (date) => {
         const text = formatTimestamp(date.getTime());
         expect(accepts(timestamp, text)).toBe(true);
@@ -110,9 +110,9 @@ describe("percentages", () => {
   });
 });
 
-it("version orders are compared by epoch, then by number", () => {
+it("version orders are compared by epoch, then by number", async () => {
   const pairs = fc.tuple(fc.integer({ min: 1, max: 5 }), fc.integer({ min: 1, max: 5 }));
-  fc.assert(
+  await fc.assert(
     fc.property(pairs, pairs, (a: VersionOrder, b: VersionOrder) => {
       expect(Math.sign(compareVersionOrder(a, b))).toBe(Math.sign(a[0] * 100 + a[1] - (b[0] * 100 + b[1])));
     }),

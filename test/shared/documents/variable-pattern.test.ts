@@ -52,13 +52,13 @@ describe("a pattern", () => {
     for (const value of ["lab2", "2lab", "lab\nx", "lab\n", ""]) expect(fitsPattern("^[a-z]+$", value)).toBe(false);
   });
 
-  it("is fast on the longest value, once it is accepted", () => {
+  it("is fast on the longest value, once it is accepted", async () => {
     const part = fc.constantFrom("a", "[ab]", ".", "\\w", "(a|ab)", "(?:a|b|ab)", "(a{1,9}b?)", "(aa?)");
     const times = fc.constantFrom("", "*", "+", "?", "{2}", "{1,30}", "{0,8}", "{2,}");
     const pattern = fc.array(fc.tuple(part, times), { maxLength: 6 }).map((parts) => `^${parts.flat().join("")}c$`);
     const value = fc.constantFrom("a".repeat(1023), "ab".repeat(511), `${"a".repeat(1022)}b`);
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(pattern, value, (text, long) => {
         if (patternProblem(text) !== null) return;
         accepted += 1;
@@ -70,9 +70,9 @@ describe("a pattern", () => {
     expect(accepted).toBeGreaterThan(50);
   });
 
-  it("is accepted or refused, whatever the text", () => {
+  it("is accepted or refused, whatever the text", async () => {
     const sign = fc.constantFrom(..."^$()[]{}|?*+\\.a-,1");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(sign, { maxLength: 30 }), (signs) => {
         const text = `^${signs.join("")}$`;
         if (patternProblem(text) === null) new RegExp(text, "u").test("a");

@@ -252,7 +252,7 @@ describe("any small expression", () => {
     };
   });
 
-  it("does not compile, or is true, false or an error with a reason", () => {
+  it("does not compile, or is true, false or an error with a reason", async () => {
     const object = celObject(POD);
     let answered = 0;
     const property = fc.property(tree, (source) => {
@@ -267,7 +267,7 @@ describe("any small expression", () => {
       if (typeof result === "boolean") answered++;
       else expect(result.why).toMatch(/./);
     });
-    fc.assert(property, { numRuns: 4000 });
+    await fc.assert(property, { numRuns: 4000 });
     expect(answered).toBeGreaterThan(0);
   });
 });

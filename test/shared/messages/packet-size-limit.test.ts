@@ -21,9 +21,9 @@ function cut(bytes: Buffer, sizes: readonly number[]): Buffer[] {
 describe("packet size limit", () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 300 }), { minLength: 1 });
 
-  it("accepts packets within the limit in chunks of any size", () => {
+  it("accepts packets within the limit in chunks of any size", async () => {
     const lengths = fc.array(fc.oneof(fc.constant(0), fc.integer({ min: 0, max: 20_000 })), { maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(lengths, sizes, (packets, chunks) => {
         const gate = packetSizeLimit();
         for (const chunk of cut(stream(packets), chunks)) expect(gate(chunk, 20_000)).toBeUndefined();
@@ -31,8 +31,8 @@ describe("packet size limit", () => {
     );
   });
 
-  it("refuses an oversized packet at its header", () => {
-    fc.assert(
+  it("refuses an oversized packet at its header", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 1024 }), { maxLength: 5 }), sizes, (packets, chunks) => {
         const gate = packetSizeLimit();
         const bytes = Buffer.concat([stream(packets), header(0x30, 1025)]);

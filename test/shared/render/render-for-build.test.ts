@@ -162,10 +162,10 @@ describe("two selectors", () => {
       .map(([key, operator, values]) => expression(key, operator as "In", ...values)),
   );
 
-  it("overlap exactly if some site matches both", () => {
+  it("overlap exactly if some site matches both", async () => {
     const values = [undefined, "a", "b", "c"];
     const sites = values.flatMap((r) => values.map((s) => ({ ...(r && { r }), ...(s && { s }) })));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(some, { maxLength: 4 }), (selectors) => {
         const found = sites.some((labels) =>
           selectors.every((selector) => matchesLabels(selector as LabelSelector, labels)),

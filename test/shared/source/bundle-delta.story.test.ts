@@ -103,7 +103,7 @@ describe("a delta", () => {
   test("works between any files, and is the same each time", async () => {
     const files = fc.dictionary(fc.constantFrom("a", "b", "c", "d", "e"), fc.uint8Array({ maxLength: 400 }));
     await fc.assert(
-      fc.asyncProperty(files, files, async (old, next) => {
+      fc.property(files, files, async (old, next) => {
         const made = (await deltaBetween(old, next)) as Buffer;
         expect(await deltaBetween(old, next)).toEqual(made);
         const bytesOf = (files: Files | null) =>

@@ -49,11 +49,11 @@ test.each([[[]], [["--delta-base-offset"]]])(
   },
 );
 
-test("a changed byte is an AppError, or gives other ids", () => {
+test("a changed byte is an AppError, or gives other ids", async () => {
   const { pack } = packedByGit("--delta-base-offset");
   const valid = contents(indexed(pack));
   const change = fc.tuple(fc.integer({ min: 12, max: pack.length - 21 }), fc.integer({ min: 1, max: 255 }));
-  fc.assert(
+  await fc.assert(
     fc.property(change, ([at, bits]) => {
       const body = Buffer.from(pack.subarray(0, -20));
       body[at]! ^= bits;

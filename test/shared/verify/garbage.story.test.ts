@@ -108,8 +108,8 @@ describe.each(Object.entries(OPENERS))("a %s", (_kind, { namespace, key, sample,
     expect(() => open(sample)).not.toThrow();
   });
 
-  it("that its owners signed is accepted or refused with a code, whatever it contains", () => {
-    fc.assert(
+  it("that its owners signed is accepted or refused with a code, whatever it contains", async () => {
+    await fc.assert(
       fc.property(changed(value), (other) =>
         takenOrRefused(signBytes(Buffer.from(canonicalJson(other)), namespace, { k: key })),
       ),
@@ -117,8 +117,8 @@ describe.each(Object.entries(OPENERS))("a %s", (_kind, { namespace, key, sample,
     );
   });
 
-  it("of any bytes, signed or not, is accepted or refused with a code", () => {
-    fc.assert(
+  it("of any bytes, signed or not, is accepted or refused with a code", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.string(), (body, text) => {
         takenOrRefused(signBytes(body, namespace, { k: key }));
         takenOrRefused({ body, signatures: new Map([["k", text]]) });

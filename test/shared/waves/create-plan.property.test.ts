@@ -49,8 +49,8 @@ function countByLabels(members: readonly FleetMember[]): Map<string, number> {
 }
 
 describe("plan", () => {
-  it("puts each site in exactly one wave", () => {
-    fc.assert(
+  it("puts each site in exactly one wave", async () => {
+    await fc.assert(
       fc.property(ids, takes, seeds, (numbers, shares, seed) => {
         const sites = planOf(numbers, shares, seed).waves.flatMap((wave) => wave.sites);
         expect(sites.toSorted()).toEqual(numbers.map((number) => `s-${number}`).toSorted());
@@ -58,16 +58,16 @@ describe("plan", () => {
     );
   });
 
-  it("does not depend on the order of the fleet", () => {
-    fc.assert(
+  it("does not depend on the order of the fleet", async () => {
+    await fc.assert(
       fc.property(ids, takes, seeds, (numbers, shares, seed) => {
         expect(planOf(numbers.toReversed(), shares, seed)).toEqual(planOf(numbers, shares, seed));
       }),
     );
   });
 
-  it("moves at most one site from each wave to the next when a site joins", () => {
-    fc.assert(
+  it("moves at most one site from each wave to the next when a site joins", async () => {
+    await fc.assert(
       fc.property(ids, takes, seeds, (numbers, shares, seed) => {
         const before = waveBySite(planOf(numbers, shares, seed));
         const after = waveBySite(planOf([...numbers, 10_000], shares, seed));
@@ -77,8 +77,8 @@ describe("plan", () => {
     );
   });
 
-  it("takes as many sites as `take` and `upTo` say, also in a spread wave", () => {
-    fc.assert(
+  it("takes as many sites as `take` and `upTo` say, also in a spread wave", async () => {
+    await fc.assert(
       fc.property(ids, percentages, percentages, seeds, (numbers, first, more, seed) => {
         const upTo = Math.min(100, first + more);
         const waves = [
@@ -96,8 +96,8 @@ describe("plan", () => {
     );
   });
 
-  it("gives each value a site in a spread wave that has room for that", () => {
-    fc.assert(
+  it("gives each value a site in a spread wave that has room for that", async () => {
+    await fc.assert(
       fc.property(ids, percentages, seeds, (numbers, first, seed) => {
         const { fleet, taken, of } = spreadWave(numbers, first, seed);
         expect(of).toBe(Math.ceil((first * fleet.length) / 100));
@@ -117,8 +117,8 @@ describe("plan", () => {
     expect(spreadWarnings(spec, plan, fleet)).toEqual(warnings);
   });
 
-  it("gives each combination of labels its share of a spread wave, to within one site and the rare values", () => {
-    fc.assert(
+  it("gives each combination of labels its share of a spread wave, to within one site and the rare values", async () => {
+    await fc.assert(
       fc.property(ids, percentages, seeds, (numbers, first, seed) => {
         const { fleet, taken, of } = spreadWave(numbers, first, seed);
         const withShare = new Set(
@@ -133,8 +133,8 @@ describe("plan", () => {
     );
   });
 
-  it("moves at most one site per combination of labels, and one more, when a site joins a spread wave", () => {
-    fc.assert(
+  it("moves at most one site per combination of labels, and one more, when a site joins a spread wave", async () => {
+    await fc.assert(
       fc.property(ids, percentages, seeds, (numbers, first, seed) => {
         const before = new Set(spreadWave(numbers, first, seed).taken.map(({ id }) => id));
         const after = spreadWave([...numbers, 10_000], first, seed);
@@ -145,8 +145,8 @@ describe("plan", () => {
     );
   });
 
-  it("rounds the share of the remaining sites up", () => {
-    fc.assert(
+  it("rounds the share of the remaining sites up", async () => {
+    await fc.assert(
       fc.property(ids, takes, seeds, (numbers, shares, seed) => {
         const result = planOf(numbers, shares, seed);
         let remaining = numbers.length;

@@ -50,7 +50,7 @@ export function drawFleet(size: number, days: number, rates: (typeof TROUBLE)["c
   const below = (limit: number): number => Math.floor(random() * limit);
   const starts = (perDay: number): number[] => {
     const times: number[] = [];
-    for (let at = HOUR; at < days * DAY; ) times.push((at += Math.ceil((-Math.log(1 - random()) * DAY) / perDay)));
+    for (let at = HOUR; at < days * DAY;) times.push((at += Math.ceil((-Math.log(1 - random()) * DAY) / perDay)));
     return times.slice(0, -1);
   };
   const span = (from: number, least: number, most: number): Span => ({ from, until: from + least + below(most) });

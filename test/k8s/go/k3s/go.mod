@@ -1,6 +1,6 @@
 module skerry.dev/test/k3s
 
-go 1.26.3
+go 1.27.0
 
 require (
 	github.com/k3s-io/helm-controller v0.17.7

@@ -1,6 +1,6 @@
 module skerry.dev/lab-oracle
 
-go 1.24
+go 1.27.0
 
 require sigs.k8s.io/structured-merge-diff/v6 v6.3.0
 
