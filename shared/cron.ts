@@ -198,6 +198,8 @@ const ABBREVIATION = /^(?!UTC$)[a-z]{2,3}(?:\d[a-z]*)?$/i;
 export function abbreviationWarning(zone: string, place: string, example = "Europe/London"): string | null {
   if (!ABBREVIATION.test(zone)) return null;
   const { timeZone } = dateFormat(zone).resolvedOptions();
+  // `EST5EDT` is a zone of its own, so it means what it says.
+  if (timeZone === zone.toUpperCase()) return null;
   return `the time zone ${zone} in ${place} is an abbreviation, which stands for ${timeZone}. Write the full name of the zone that you mean, such as ${example}`;
 }
 

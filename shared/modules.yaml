@@ -154,6 +154,7 @@ http:
   - credential-files.ts
   - explain-failure.ts
   - first-to-connect.ts
+  - for-first-request.ts
   - http-client.ts
   - network-options.ts
   - pinned-certificate.ts

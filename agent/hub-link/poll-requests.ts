@@ -3,6 +3,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { AppError } from "../../shared/errors.ts";
 import type { OpenConnection } from "../../shared/http/connect.ts";
+import { forFirstRequest } from "../../shared/http/for-first-request.ts";
 import { USER_AGENT } from "../../shared/http/user-agent.ts";
 import {
   CHUNK_MAX_BYTES,
@@ -69,9 +70,9 @@ export class PollRequests extends Agent {
 
   override createConnection(_options: unknown, connected?: (error: Error | null, socket: Duplex) => void) {
     const ready = this.#neverUsed.shift();
-    if (ready?.destroyed === false) return ready;
+    if (ready?.destroyed === false) return forFirstRequest(ready);
     const done = connected as (error: Error | null, socket?: Duplex) => void;
-    this.#connect(this.#closing.signal).then(({ socket }) => done(null, this.#track(socket)), done);
+    this.#connect(this.#closing.signal).then(({ socket }) => done(null, forFirstRequest(this.#track(socket))), done);
     return undefined;
   }
 

@@ -4,6 +4,7 @@ import type { Duplex } from "node:stream";
 import type { WebSocket as WebSocketType } from "ws";
 import { AppError } from "../../shared/errors.ts";
 import { type Connector, connectorOf } from "../../shared/http/connect.ts";
+import { forFirstRequest } from "../../shared/http/for-first-request.ts";
 import { USER_AGENT } from "../../shared/http/user-agent.ts";
 import { FILES_HEADER } from "../../shared/messages/mirror-file.ts";
 import { ISSUER_MAX_LENGTH, PACKET_MAX_BYTES, WEB_SOCKET_ALPN } from "../../shared/messages/protocol.ts";
@@ -77,7 +78,7 @@ async function openWebSocket(
   signal: AbortSignal,
 ): Promise<Pick<Transport, "stream" | "offersFiles" | "ping">> {
   const webSocket = new WebSocket(url, "mqtt", {
-    createConnection: () => socket,
+    createConnection: () => forFirstRequest(socket),
     headers: USER_AGENT,
     perMessageDeflate: false,
   });

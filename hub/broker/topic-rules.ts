@@ -35,8 +35,15 @@ export function reachesRetiredSite(topic: string): boolean {
 
 export function connectViolation(
   fleet: string,
-  packet: { clientId: string; keepalive?: number | undefined; will?: Message | undefined },
+  packet: {
+    clientId: string;
+    protocolVersion?: number | undefined;
+    keepalive?: number | undefined;
+    will?: Message | undefined;
+  },
 ): string | undefined {
+  // The rules for topics do not know the aliases, delayed wills and sessions of MQTT 5.
+  if (packet.protocolVersion === 5) return "connects with MQTT 5, but the hub speaks only MQTT 3.1.1";
   // Without pings, a lost connection would never be noticed.
   if (!packet.keepalive) return "connects without a keepalive";
   const will = packet.will && publishViolation(fleet, packet.clientId, packet.will);

@@ -8,6 +8,7 @@ import { TLSSocket } from "node:tls";
 import { createGunzip } from "node:zlib";
 import { AppError, messageOf } from "../errors.ts";
 import { type Connector, connectorOf, type OpenConnection } from "./connect.ts";
+import { forFirstRequest } from "./for-first-request.ts";
 import { peerChain } from "./pinned-certificate.ts";
 import { type ProxyEnv, proxyAuthorization } from "./proxy.ts";
 import { USER_AGENT } from "./user-agent.ts";
@@ -103,7 +104,7 @@ export class HttpClient {
       connector.connect(url, { ca, pins, silenceMs, resumption, signal: this.#opening.signal }).then(
         (connection) => {
           options.onConnection?.(connection);
-          done?.(null, connection.socket);
+          done?.(null, forFirstRequest(connection.socket));
         },
         done as (error: Error) => void,
       );

@@ -112,7 +112,8 @@ export async function readSeekableLayer(file: FileHandle): Promise<SeekableLayer
  * such buffers take as much memory as the rest of the agent.
  */
 export function release({ buffer }: Buffer): void {
-  if (buffer instanceof ArrayBuffer && buffer.byteLength > Buffer.poolSize) buffer.transfer(0);
+  // Small buffers share a pool, which is a little larger than `poolSize`.
+  if (buffer instanceof ArrayBuffer && buffer.byteLength > 2 * Buffer.poolSize) buffer.transfer(0);
 }
 
 /**

@@ -100,12 +100,9 @@ describe("embedded broker, with raw packets", () => {
 
   it("keeps the client id of a message, also if another CONNECT follows it", async () => {
     const client = await dial();
-    client.send(
-      connectPacket("pos-1", { will: { topic: PRESENCE, payload: "offline" } }),
-      publishPacket(REPORT, "r1"),
-      publishPacket("", "a topic that there is not"),
-      connectPacket("pos-2"),
-    );
+    client.send(connectPacket("pos-1", { will: { topic: PRESENCE, payload: "offline" } }));
+    await waitFor(() => expect(client.types()).toContain(CONNACK));
+    client.send(publishPacket(REPORT, "r1"), publishPacket("", "a topic that there is not"), connectPacket("pos-2"));
     await client.closed;
     await waitFor(() => expect(onMessage.mock.calls.at(-1)?.[0].topic).toBe(PRESENCE));
     expect(new Set(onMessage.mock.calls.map(([message]) => message.client))).toEqual(new Set(["pos-1"]));

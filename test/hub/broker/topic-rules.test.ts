@@ -53,6 +53,10 @@ describe("topic rules", () => {
     expect(subscribeViolation("harbour", "pos-1", filter)).toBe(`may not subscribe to ${JSON.stringify(filter)}`);
   });
 
+  it("refuses MQTT 5", () => {
+    expect(connectViolation("harbour", { clientId: "pos-1", keepalive: 60, protocolVersion: 5 })).toContain("MQTT 5");
+  });
+
   it("checks the topic of a will, and requires a keepalive", () => {
     const will = (topic: string) => connectViolation("harbour", { clientId: "pos-1", keepalive: 60, will: { topic } });
     expect(will("skerry/1/harbour/pos-1/presence")).toBeUndefined();

@@ -8,7 +8,7 @@ test.each([
   ["BST", "Asia/Dhaka"],
   ["bst", "Asia/Dhaka"],
   ["CST", "America/Chicago"],
-  ["EST5EDT", "America/New_York"],
+  ["EST", "America/Panama"],
   ["GMT", "UTC"],
 ])("the abbreviation %s gets one warning that names %s", (zone, meaning) => {
   expect(zoneWarnings({ windows: [windowIn(zone), windowIn(zone)] })).toEqual([
@@ -16,7 +16,7 @@ test.each([
   ]);
 });
 
-test.each(["UTC", "site", "Europe/London", "Cuba", "Etc/GMT+1"])("the zone %s gets no warning", (zone) => {
+test.each(["UTC", "site", "Europe/London", "Cuba", "EST5EDT", "Etc/GMT+1"])("the zone %s gets no warning", (zone) => {
   expect(zoneWarnings({ windows: [windowIn(zone)] }, [site("s-1", "Europe.London")])).toEqual([]);
 });
 

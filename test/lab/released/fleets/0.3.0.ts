@@ -15,6 +15,10 @@ export const FLEET_0_3_0: ReleasedFleet = {
   runs: { "pos-3": "rolling" },
   updates: ["s-4 pos 1.2.0 autumn", "s-4 signage 1.1.0 summer"],
 
+  async prepare(story) {
+    expect(await imagesAtSite(story)).toMatch(/^ok +images +2 stored .*all verified$/m);
+  },
+
   async expectStored(story) {
     const pos = (version: string, state: string) => ({ bundle: "pos", version, state });
     const signage = (version: string) => ({ bundle: "signage", version, state: "committed" });
@@ -29,7 +33,6 @@ export const FLEET_0_3_0: ReleasedFleet = {
     );
     const archived = await story.fleet.run("skerry rollout status pos --run pos-1");
     expect(archived.out).toMatch(/^canary +passed +2 +2 succeeded/m);
-    expect(await imagesAtSite(story)).toMatch(/^ok +images +2 stored .*all verified$/m);
   },
 
   async goOn(story) {
@@ -38,7 +41,8 @@ export const FLEET_0_3_0: ReleasedFleet = {
     // The registry is gone, so the third image came from the hub.
     expect(await imagesAtSite(story)).toMatch(/^ok +images +3 stored .*all verified$/m);
     story.fleet.edit("fleet/bundles/signage/manifests/app.yaml", (text) => text.replace("1.2.0", "1.3.0"));
-    story.fleet.edit("fleet/rollouts/signage.yaml", (text) => text.replace("autumn", "winter"));
+    // The file has no waves, so the upgrade steps say how it goes on updating all sites at once.
+    story.fleet.edit("fleet/rollouts/signage.yaml", (text) => `${text.replace("autumn", "winter")}waves: []\n`);
     await story.run("skerry release signage --version 1.3.0");
     await story.runs(SITES, "signage", "1.3.0 winter");
   },
