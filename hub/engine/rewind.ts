@@ -80,7 +80,7 @@ function moveRun(before: Run, move: Move, now: number): Run {
     const next = update(past, "dueAt", (dueAt) => Math.min(dueAt, latestDeadline));
     return next === progress ? [] : [[site, next]];
   });
-  let run = moveKeys(before, ["startedAt", "begunAt", "place", "soaksSince"], move);
+  let run = moveKeys(before, ["startedAt", "begunAt", "place", "soaksSince", "clearedAt"], move);
   // This is the millisecond after a person's command.
   run = update(run, "harmCountsFrom", (time) => move(time - 1) + 1);
   run = update(run, "openedAt", (times) => updateEach(times, move));

@@ -15,8 +15,8 @@ export function soakOfWave(
 ): Pick<Reason<"soaking">, "shortestSeconds" | "soakSeconds" | "checkAt"> {
   const soakSeconds = soakOf(run, run.plan.waves[open] as PlannedWave);
   const secondsSince = (time: number): number => Math.floor((now - time) / 1000);
-  const lastBreak = Math.max(...unusualBreaks(run, fleet, now).map(({ endedAt }) => endedAt));
-  const { soaksSince = now } = run;
+  const { soaksSince = now, clearedAt = Number.NEGATIVE_INFINITY } = run;
+  const lastBreak = Math.max(clearedAt, ...unusualBreaks(run, fleet, now).map(({ endedAt }) => endedAt));
   const shortestSeconds = Math.min(
     Math.max(secondsSince(soaksSince), counts.healthySeconds(open, needed)),
     counts.healthySeconds(open, Math.min(needed, quorum)),

@@ -18,6 +18,8 @@ import { failuresOf, waveSites } from "./wave-sites.ts";
  * One event in the room of a lab can look certain, and waiting protects the other sites as well.
  */
 const MIN_PATIENCE_MS = 8 * 3_600_000;
+/** One short outage makes a version suspect for little more than the soak of a day. */
+const LONG_SUSPICION_MS = 26 * 3_600_000;
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 export function troubleGate(input: GateInput): ReturnType<Gate> {
@@ -25,6 +27,8 @@ export function troubleGate(input: GateInput): ReturnType<Gate> {
   const suspects = suspectsOf(input);
   const rollingBack = Array.from({ length: open + 1 }, (_, wave) => awaitedRollbacks(wave, input)).flat();
   const suspicion = suspects.length + rollingBack.length === 0 ? undefined : suspicionOf(suspects, rollingBack, input);
+  if (suspicion === undefined && needsSecondSoak(run, facts.now))
+    return { run: { ...withSuspicion(run, undefined), clearedAt: facts.now } };
   if (!equalJson(suspicion, run.suspicion)) return { run: withSuspicion(run, suspicion) };
 
   const pausesAt = (suspect: Suspect): number => {
@@ -50,6 +54,15 @@ export function troubleGate(input: GateInput): ReturnType<Gate> {
   const pause = { wave, sites: allOf(sites), counted: of, needed: of - sites.length + 1 };
   if (trouble === "broken") return [{ kind: "stayed-broken", ...pause }];
   return [{ kind: trouble === "harm" ? "harmed" : "restarted", ...pause, ...figures }];
+}
+
+/**
+ * Trouble that keeps returning looks usual now and then, for example on a holiday on which many
+ * shops are closed. A planned wave must not pass in such a gap.
+ */
+function needsSecondSoak({ spec, suspicion, clearedAt }: Run, now: number): boolean {
+  if (spec.waves !== "auto" || suspicion === undefined || suspicion.isInherited) return false;
+  return clearedAt !== undefined || now - suspicion.since > LONG_SUSPICION_MS;
 }
 
 function suspicionOf(

@@ -48,6 +48,8 @@ export interface Run extends Order, Interventions {
    * `isInherited`, only the downtime since an earlier, unfinished version speaks against this one.
    */
   suspicion?: { since: number; certain?: Readonly<Record<string, number>>; isInherited?: true };
+  /** Says when a long suspicion ended, after which the open wave soaks again. */
+  clearedAt?: number;
   /** Is set if the version takes all Pods away, until a person has accepted that. */
   stopsPods?: true | undefined;
   /** Is set if the rollout had completed with the run's content, so that only values change. */
@@ -318,7 +320,8 @@ export function withTroubleAccepted(run: Run, now: number): Run {
   const waived = [...run.sites]
     .filter(([, { wave, isBroken, silentSince }]) => wave < open && (isBroken || silentSince !== undefined))
     .map(([site, progress]): [string, SiteProgress] => [site, { ...progress, isWaived: true }]);
-  return { ...withSuspicion(run, undefined), harmCountsFrom: now + 1, sites: run.sites.with(waived) };
+  const { clearedAt: _, ...accepted } = withSuspicion(run, undefined);
+  return { ...accepted, harmCountsFrom: now + 1, sites: run.sites.with(waived) };
 }
 
 export function withSuspicion(run: Run, suspicion: Run["suspicion"]): Run {
@@ -342,7 +345,7 @@ export function withoutPauses(run: Run, kind: Pause["kind"]): Run {
 /** Opens the wave with this index, or completes the run if there is none. */
 export function enterWave(run: Run, wave: number, now: number): Run {
   const stage: Stage = wave < run.plan.waves.length ? { kind: "rolling", wave } : { kind: "completed", at: now };
-  const { soaksSince: _, ...rest } = run;
+  const { soaksSince: _, clearedAt: _clearedAt, ...rest } = run;
   return { ...rest, stage, begunAt: run.begunAt ?? now, openedAt: { [wave]: now, ...run.openedAt } };
 }
 

@@ -58,7 +58,7 @@ export function runForecast(
     soakSeconds: soakOf(run, wave),
     sites: [] as CourseSite[],
     lacksApproval: missingApproval(run, index + 1) !== null,
-    soaksSince: index === open ? run.soaksSince : undefined,
+    soaksSince: index === open ? (run.clearedAt ?? run.soaksSince) : undefined,
     opensAt: index > lastOpenedWave(run) ? (time: number) => entersAt(run, index, time) : undefined,
   }));
   // A forecast ends at the first missing approval, so it needs no sites of later waves.

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { Release, type Result } from "./release.ts";
 import { FILES } from "./rollout-files.ts";
 import type { Situation } from "./situations.ts";
-import { DAY, type Fault, HOUR, MIN, STEP, type World } from "./world.ts";
+import { DAY, type Episode, type Fault, HOUR, MIN, STEP, type World } from "./world.ts";
 import { drawFault, drawWorld } from "./worlds.ts";
 
 const SITES = 40;
@@ -53,6 +53,21 @@ test("another team's later bad release does not delay a good one", () => {
 
 test("its earlier release holds both runs, but pauses only its own", () => {
   expect(play(badMenu(-15 * MIN)).heldBy).toBe("suspect (harm) in first");
+});
+
+/** The canary loses its link for an hour, so many hours after its update. */
+function canaryOutages(...hours: number[]): Fault {
+  const isOfCanary = (at: number): boolean => at > RELEASE_AT + HOUR && at < RELEASE_AT + 5 * HOUR;
+  const outages = (at: number): Episode[] => hours.map((hour) => [at + hour * HOUR, at + (hour + 1) * HOUR]);
+  return { ...everywhere("link"), episodes: (_, at) => (isOfCanary(at) ? outages(at) : []) };
+}
+
+test("one outage of the canary delays a run until it is a day old", () => {
+  expect(play({}, canaryOutages(5)).lastWaveMs / HOUR).toBeCloseTo(SOAKS / HOUR + 6, -0.5);
+});
+
+test("after outages that keep returning, the canary soaks for a second day", () => {
+  expect(play({}, canaryOutages(5, 15, 25)).lastWaveMs / HOUR).toBeCloseTo(SOAKS / HOUR + 26 + 24, -0.5);
 });
 
 test("a version that harms another bundle pauses its run", () => {
