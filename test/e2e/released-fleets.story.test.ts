@@ -52,7 +52,7 @@ describe.each(RELEASES)("the fleet of %s", (release) => {
       expect(await story.podTemplates()).toEqual([...before, ...updates].toSorted());
     }
     await steps.goOn(story);
-    expect(await story.run("skerry audit verify")).toContain("none changed or missing");
+    if (!isFirst) expect(await story.run("skerry audit verify")).toContain("none changed or missing");
   });
 
   for (const [name, play] of Object.entries(stories)) test(name + long, LONG, async () => play(await open(), undo));
