@@ -15,8 +15,16 @@ const MINUTE_MS = 60_000;
 /**
  * The sites of a wave were updated at different times, and `hours` has the hours of each. The sites
  * of the fleet take these in turn, so that both sides are measured in the same mix of hours.
+ *
+ * Unless the downtime is inherited, a site with an earlier, unfinished version is compared too.
+ * Otherwise a run that was replaced in its last wave would leave no site to compare with.
  */
-export function baselineOf(kind: TroubleKind, hours: readonly Hours[], run: Run, fleet: Fleet): Baseline {
+export function baselineOf(
+  { kind, isInherited }: { kind: TroubleKind; isInherited: boolean },
+  hours: readonly Hours[],
+  run: Run,
+  fleet: Fleet,
+): Baseline {
   const bundle = bundleOfKind(kind);
   const past: number[] = [];
   const others: Other[] = [];
@@ -32,7 +40,8 @@ export function baselineOf(kind: TroubleKind, hours: readonly Hours[], run: Run,
     // A site that was down already could not get the trouble, or could not report it.
     if ((since ?? own.from) < own.from || (lastsSince(site, "silence") ?? own.from) < own.from) continue;
     const progress = run.sites.get(id);
-    const exposedAt = progress?.exposedAt ?? progress?.updatedAt ?? Number.POSITIVE_INFINITY;
+    const inheritedAt = isInherited ? progress?.exposedAt : undefined;
+    const exposedAt = inheritedAt ?? progress?.updatedAt ?? Number.POSITIVE_INFINITY;
     const all = troubleOf(site, kind, since);
     const spans = (all.at(-1)?.[0] ?? 0) < exposedAt ? all : all.filter(([start]) => start < exposedAt);
     const measured = measureDowntime(site, spans, own);

@@ -49,6 +49,6 @@ function verdictOn({ wave: name, of, needed }: Reason<"broken" | "too-few-health
   const possible = reachable - sites.count(FAILURES) - broken.length;
   if (broken.length === 0 || possible >= Math.max(1, minCount(planned.success, reachable))) return [];
   const hours = exposed.map((each) => each.hours);
-  if (!sparesOthers(broken, baselineOf(kind, hours, run, fleet))) return [];
+  if (!sparesOthers(broken, baselineOf({ kind, isInherited: false }, hours, run, fleet))) return [];
   return [{ kind: "stayed-broken", wave: name, sites: allOf(failuresOf(broken)), counted: of, needed }];
 }

@@ -114,7 +114,7 @@ function compareKind(
   const [{ kind, unit, wave, isInherited }, { run, counts, fleet }] = [subject, input];
   const { length: of } = exposed;
   const hours = exposed.map((each) => ({ ...each.hours, unit }));
-  const baseline = baselineOf(kind, hours, run, fleet);
+  const baseline = baselineOf(subject, hours, run, fleet);
   const size = { sites: of, isAlone: of === 1 && quorumOf(waveSites(wave, counts), run).reachable <= 1 };
   const lasting = troubled.filter(({ lasts, isMostlyUsual }) => lasts && !isMostlyUsual);
   // A small fleet and a new hub have too little to compare with, so the first wave decides there.

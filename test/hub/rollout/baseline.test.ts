@@ -9,7 +9,7 @@ import { ago, DAY, gateInput, HOUR, MINUTE, type SiteFacts, updated, VERSION } f
 function baselineWith(other: SiteFacts, kind: "silence" | "bundle base" = "silence"): Baseline {
   const input = gateInput({ canary: updated(), other });
   const hours = exposedSites(0, false, input).map((each) => each.hours);
-  return baselineOf(kind, hours, input.run, input.fleet);
+  return baselineOf({ kind, isInherited: false }, hours, input.run, input.fleet);
 }
 
 it.each<[string, SiteFacts]>([
@@ -47,6 +47,16 @@ it("the downtime of a site in a later wave counts only if it began before that s
   expect(baselineWith(site).others).toMatchObject([{ downtime: 20 * MINUTE }]);
 });
 
+it.each([
+  ["new downtime is compared with it", false, [{ downtime: 40 * MINUTE }]],
+  ["inherited downtime is not", true, []],
+])("a site has only an earlier, unfinished version: %s", (_, isInherited, others) => {
+  const progress = { wave: 1, exposedAt: ago(2 * DAY) };
+  const input = gateInput({ canary: updated(), other: { progress, trouble: [["silence", 50, 10]] } });
+  const hours = exposedSites(0, false, input).map((each) => each.hours);
+  expect(baselineOf({ kind: "silence", isInherited }, hours, input.run, input.fleet).others).toMatchObject(others);
+});
+
 it("the past has the downtime in the same hours of seven earlier days", () => {
   const { past } = baselineWith({
     trouble: [
@@ -65,7 +75,7 @@ function baselineOfNewHub(other: SiteFacts): Baseline {
   const canary = { ...updated([["silence", DAY + 60, DAY + 15]], { updatedAt: ago(5 * DAY) }), watched };
   const input = gateInput({ canary, other: { ...other, watched } }, { run: { startedAt: ago(5 * DAY) } });
   const hours = exposedSites(0, false, input).map((each) => each.hours);
-  return baselineOf("silence", hours, input.run, input.fleet);
+  return baselineOf({ kind: "silence", isInherited: false }, hours, input.run, input.fleet);
 }
 
 const TWO_OUTAGES = [
