@@ -31,7 +31,12 @@ async function openFleet(clock = systemClock) {
   const fleet = await tlsFleet(undo, { clock, lease: "20d" });
   const root = fleet.publishRoot(1, { url: `mqtts://localhost:${fleet.hubPort}`, ca: certificate.cert });
   const start = (config: Parameters<typeof fleet.startReplica>[2]) => fleet.startReplica(certificate, root, config);
-  return { ...fleet, root, start };
+  const startLeader = async (config: Parameters<typeof start>[0]) => {
+    const hub = await start(config);
+    await leads(hub);
+    return hub;
+  };
+  return { ...fleet, root, start, startLeader };
 }
 
 async function openStore(): Promise<{ postgres: string }> {
@@ -56,7 +61,7 @@ async function statusOf(socket: Socket, request: string): Promise<number> {
 }
 
 test("probes need no Host header, and the API still does", async () => {
-  const hub = await (await openFleet()).start({ dataDir: "a" });
+  const hub = await (await openFleet()).startLeader({ dataDir: "a" });
   const plain = () => connect(hub.http, "127.0.0.1");
   const secure = () => connectTls({ host: "127.0.0.1", port: hub.https, rejectUnauthorized: false });
   for (const protocol of ["HTTP/1.0", "HTTP/1.1"]) {
@@ -68,7 +73,7 @@ test("probes need no Host header, and the API still does", async () => {
 
 test("a standby opens only its monitoring port, and leads as soon as the leader is stopped", async () => {
   const fleet = await openFleet();
-  const [leader, standby] = [await fleet.start({ dataDir: "a" }), await fleet.start({ dataDir: "a" })];
+  const [leader, standby] = [await fleet.startLeader({ dataDir: "a" }), await fleet.start({ dataDir: "a" })];
   const answers = ({ monitoring }: Replica) =>
     Promise.all(["/livez", "/readyz", "/api/v1/fleet"].map(async (path) => (await get(monitoring, path)).status));
   const metrics = async () => (await get(standby.monitoring, "/metrics")).text();
@@ -91,7 +96,7 @@ test(
     const store = await openStore();
     const fleet = await openFleet();
     fleet.publish(1);
-    const leader = await fleet.start({ dataDir: "a", store });
+    const leader = await fleet.startLeader({ dataDir: "a", store });
     await serves(leader, "bundles/pos.zst");
     // The branch starts anew, so only the leader's mirror has 1.1.0.
     const second = signedBundle({ seq: 2, version: "1.2.0" }, [configMap("till", { greeting: "v2" })]);
@@ -133,7 +138,7 @@ test("the leader names the versions and images that its standby cannot get", NEE
   commitFiles(repository, "bundles/pos", filesOfBundle(signedBundle({ images })), "1.0.0");
   writeBlobs(join(fleet.dir, "a/mirror"), IMAGE);
   // Nothing listens at the address in the root.
-  const leader = await fleet.start({ dataDir: "a", store });
+  const leader = await fleet.startLeader({ dataDir: "a", store });
   await serves(leader, "bundles/pos.zst");
   commitFiles(repository, "bundles/pos", filesOfBundle(signedBundle({ seq: 2, version: "1.2.0" })), "1.2.0", true);
   const standby = await fleet.start({ dataDir: "b", store });
@@ -159,7 +164,7 @@ test("a standby copies from `leaderUrl`, and deletes only what its leader has de
   writeBlobs(b, onlyCopy);
   // An earlier process was killed in the middle of this file.
   writeMirrorFile(b, LAYER.replace("blobs/sha256", "uploads"), layer.subarray(0, 1_000));
-  const leader = await fleet.start({ dataDir: "a", store });
+  const leader = await fleet.startLeader({ dataDir: "a", store });
   await serves(leader, "index.zst");
   await fleet.start({ dataDir: "b", store, leaderUrl: `https://127.0.0.1:${leader.https}` });
   expect(readFileSync(join(b, LAYER)).equals(layer)).toBe(true);
