@@ -13,7 +13,7 @@ trap 'rm -rf "$work"' EXIT
 
 if ! has_image localhost/node; then
   root=$work/node
-  debootstrap --variant=minbase $release "$root" >/dev/null
+  debootstrap --variant=minbase --include=libatomic1 $release "$root" >/dev/null
   install -D "$(node -p process.execPath)" "$root/usr/local/bin/node"
   mkdir -p "$root/usr/local/lib/node_modules"
   cp -r "$(dirname "$(realpath "$(command -v npm)")")/.." "$root/usr/local/lib/node_modules/npm"

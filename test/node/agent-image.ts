@@ -9,7 +9,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { Registry } from "./registry.ts";
 
 export const CHECKOUT: string = join(import.meta.dirname, "../..");
@@ -81,7 +81,11 @@ function addRuntime(root: string): void {
   symlinkSync("usr/bin", join(root, "bin"));
   cpSync(process.execPath, join(root, "nodejs/bin/node"));
   const libraries = execFileSync("ldd", [process.execPath], { encoding: "utf8" }).match(/\/\S+/g) ?? [];
-  for (const library of libraries) cpSync(realpathSync(library), join(root, library));
+  // The image has no ld.so.cache, so the libraries go where the loader looks by itself.
+  for (const library of libraries) {
+    const path = library.includes("/ld-linux") ? library : join("usr/lib", basename(library));
+    cpSync(realpathSync(library), join(root, path));
+  }
   cpSync("/bin/busybox", join(root, "usr/bin/busybox"));
   for (const name of ["sh", "env"]) symlinkSync("busybox", join(root, "usr/bin", name));
 }
