@@ -1,9 +1,9 @@
 import * as z from "zod/mini";
 import { eventView, fleetView, rolloutView, runView, siteView } from "../../shared/api/fleet.ts";
-import { problem } from "../../shared/api/verb.ts";
+import { problem, siteVerbAnswer } from "../../shared/api/verb.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
 import { VERSION } from "../../shared/version.ts";
-import type { ApiRoute } from "./route-table.ts";
+import type { ApiRoute } from "./api-route.ts";
 
 /** Several answers share these schemas. The keys are their names in the document. */
 const SHARED = {
@@ -13,6 +13,7 @@ const SHARED = {
   Rollout: rolloutView,
   Event: eventView,
   Problem: problem,
+  ChangeSiteAnswer: siteVerbAnswer,
 };
 
 type JsonSchema = z.core.JSONSchema.BaseSchema;

@@ -2,9 +2,6 @@ import { bodyLimit } from "hono/body-limit";
 import { AppError } from "../../shared/errors.ts";
 import { problemResponse } from "./problem-response.ts";
 
-/** This hint is shown if the body of a person's command is not JSON. */
-export const SEND_VERB = 'send {"who": "your name", "reason": "why"}';
-
 export function limitBody(maxSize: number) {
   return bodyLimit({ maxSize, onError: () => problemResponse("too-large", `the body is over ${maxSize} bytes`) });
 }

@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
-import { API_ROUTES, type ApiRoute } from "../../hub/http/route-table.ts";
+import type { ApiRoute } from "../../hub/http/api-route.ts";
+import { API_ROUTES } from "../../hub/http/route-table.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
 import { markdown, readTexts, table } from "./reference.ts";
 

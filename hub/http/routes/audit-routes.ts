@@ -2,21 +2,21 @@ import { setImmediate } from "node:timers/promises";
 import type { Context, Hono } from "hono";
 import { stream } from "hono/streaming";
 import * as z from "zod/mini";
-import type { AuditList } from "../../../shared/api/people.ts";
+import { auditList } from "../../../shared/api/people.ts";
 import type { AuditRow } from "../../../shared/audit/entry.ts";
 import { timestamp } from "../../../shared/documents/schema-types.ts";
 import { formatCsv } from "../../../shared/format-csv.ts";
 import { isLimited } from "../../../shared/grants/grant.ts";
 import { auditChanges } from "../../../shared/texts/audit-text.ts";
-import { json, parseQuery, positiveNumber } from "../api-route.ts";
+import { type ApiRoute, parseQuery, positiveNumber, readRoute } from "../api-route.ts";
 import { seenBy, signedInCaller } from "../auth/auth.ts";
-import type { PeopleOptions } from "../options.ts";
+import type { ApiOptions, PeopleOptions } from "../options.ts";
 import { problemResponse } from "../problem-response.ts";
 
 const ROWS_PER_READ = 1000;
 const CSV_HEADER = ["number", "time", "who", "proof", "address", "action", "target", "site name", "change", "reason"];
 
-export const auditQuery = z.strictObject({
+const auditQuery = z.strictObject({
   /** This is `next` from the previous page. */
   before: z.optional(positiveNumber(Number.MAX_SAFE_INTEGER)),
   limit: z._default(positiveNumber(Number.MAX_SAFE_INTEGER), 100),
@@ -31,17 +31,30 @@ export const auditQuery = z.strictObject({
 type Query = z.output<typeof auditQuery>;
 type NameOf = (row: AuditRow) => string;
 
-export function addAuditRoutes(app: Hono, { store }: PeopleOptions): void {
-  app.get("/api/v1/audit", async (context) => {
+const LIST = readRoute({
+  name: "listAudit",
+  path: "/api/v1/audit",
+  summary: "Who changed what, from where and why, the newest first. Needs the role auditor or admin",
+  query: auditQuery,
+  answer: auditList,
+  hasEtag: true,
+  handle: async ({ context, options: { people }, query }) => {
+    if (people === undefined) return context.notFound();
     const refusal = refuseOthersThanAuditors(context);
     if (refusal !== null) return refusal;
-    const query = parseQuery(context.req.query(), auditQuery);
-    const [limit, found] = [Math.min(query.limit, ROWS_PER_READ), [] as AuditRow[]];
-    for await (const rows of matchingRows(store, query, siteNames(context), limit))
+    const limit = Math.min(query.limit, ROWS_PER_READ);
+    const found: AuditRow[] = [];
+    for await (const rows of matchingRows(people.store, query, siteNames(context), limit))
       if (found.push(...rows) >= limit) break;
     const last = found[limit - 1]?.number ?? 1;
-    return json(context, { entries: found.slice(0, limit), next: last > 1 ? last : null } satisfies AuditList);
-  });
+    return { entries: found.slice(0, limit), next: last > 1 ? last : null };
+  },
+});
+
+export const AUDIT_ROUTES: readonly ApiRoute[] = [LIST];
+
+export function addAuditDownload(app: Hono, { people }: Pick<ApiOptions, "people">): void {
+  if (people === undefined) return;
   app.get("/api/ui/audit.csv", (context) => {
     const refusal = refuseOthersThanAuditors(context);
     if (refusal !== null) return refusal;
@@ -58,7 +71,7 @@ export function addAuditRoutes(app: Hono, { store }: PeopleOptions): void {
       async (file) => {
         // Without the byte order mark, Excel does not read the file as UTF-8.
         await file.write(`\uFEFF${lines([CSV_HEADER])}`);
-        for await (const rows of matchingRows(store, query, nameOf, ROWS_PER_READ))
+        for await (const rows of matchingRows(people.store, query, nameOf, ROWS_PER_READ))
           await file.write(lines(rows.map((row) => cellsOf(row, nameOf))));
       },
       async (_, file) =>

@@ -1,22 +1,20 @@
-import type { Hono } from "hono";
 import * as z from "zod/mini";
 import { bundleDetails as detailsSchema, bundleList as listSchema } from "../../../shared/api/bundle.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { bundleDetails, bundleList } from "../../views/bundles/bundle-details.ts";
-import { VersionLog } from "../../views/bundles/bundle-history.ts";
-import type { HubPort } from "../../views/snapshot.ts";
-import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
+import { type ApiRoute, positiveNumber, readRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
 
-const LIST = {
+const LIST = readRoute({
   name: "listBundles",
   path: "/api/v1/bundles",
   summary: "All bundles, and how many sites run which version",
   query: z.strictObject({}),
   answer: listSchema,
-} satisfies ReadRoute;
+  handle: ({ seen }) => bundleList(seen.hub.read()),
+});
 
-const DETAILS = {
+const DETAILS = readRoute({
   name: "getBundle",
   path: "/api/v1/bundles/{name}",
   summary: "The versions of a bundle: who published and signed them, and where they run",
@@ -25,29 +23,21 @@ const DETAILS = {
     last: z.optional(positiveNumber(1000)),
   }),
   answer: detailsSchema,
-} satisfies ReadRoute;
+  hasEtag: true,
+  handle: async ({ seen, versionLog, parameters: { name }, query: { last = Number.POSITIVE_INFINITY } }) => {
+    // All callers share the log, but the history counts only the sites that the caller may see.
+    const changes = await versionLog.changesOf(name);
+    const details = bundleDetails(name, seen.hub.read(), changes);
+    if (details === null) return problemResponse("not-found", `there is no bundle ${name}`);
+    const complete = await seen.hub.eventsCompleteSince();
+    const versions = details.versions.filter(({ sites }, index) => index < last || sites.count > 0);
+    const history = {
+      ...details.history,
+      versions: details.history.versions.slice(-last),
+      ...(complete !== null && { completeSince: formatTimestamp(complete) }),
+    };
+    return { ...details, versions, history };
+  },
+});
 
-export const BUNDLE_ROUTES: readonly ReadRoute[] = [LIST, DETAILS];
-
-export function addBundleRoutes(app: Hono, hub: HubPort): void {
-  // All callers share the log, but the history counts only the sites that the caller may see.
-  const log = new VersionLog(hub);
-  addReadRoute(app, LIST, ({ seen }) => bundleList(seen.hub.read()));
-  addReadRoute(
-    app,
-    DETAILS,
-    async ({ seen, parameters: { name = "" }, query: { last = Number.POSITIVE_INFINITY } }) => {
-      const changes = await log.changesOf(name);
-      const details = bundleDetails(name, seen.hub.read(), changes);
-      if (details === null) return problemResponse("not-found", `there is no bundle ${name}`);
-      const complete = await seen.hub.eventsCompleteSince();
-      const versions = details.versions.filter(({ sites }, index) => index < last || sites.count > 0);
-      const history = {
-        ...details.history,
-        versions: details.history.versions.slice(-last),
-        ...(complete !== null && { completeSince: formatTimestamp(complete) }),
-      };
-      return { ...details, versions, history };
-    },
-  );
-}
+export const BUNDLE_ROUTES: readonly ApiRoute[] = [LIST, DETAILS];

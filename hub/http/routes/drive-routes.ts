@@ -1,41 +1,42 @@
-import type { Hono } from "hono";
-import { type VisitAnswer, visitRequest } from "../../../shared/api/drives.ts";
+import { driveContent, type VisitAnswer, visitAnswer, visitRequest } from "../../../shared/api/drives.ts";
 import { parseStatement } from "../../../shared/crypto/join-secret.ts";
-import { validate } from "../../../shared/documents/validate.ts";
 import { formatError, isRefusal } from "../../../shared/errors.ts";
 import { VISIT_MAX_BYTES, type Visit } from "../../../shared/messages/drive.ts";
-import { json } from "../api-route.ts";
-import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
+import { type ApiRoute, commandRoute } from "../api-route.ts";
 import type { SeenFleet } from "../fleet-access.ts";
 import { problemResponse } from "../problem-response.ts";
-import { limitBody, parseJsonBody } from "../request-body.ts";
 
-export function addDriveRoutes(app: Hono): void {
-  app.get("/api/v1/sites/:id/drive", async (context) => {
-    const caller = signedInCaller(context);
-    if (caller instanceof Response) return caller;
-    // The hub does not record who asks, so the shared token need not state a name.
-    const who = authorize(caller, "drive", caller.kind === "shared" ? "anybody" : undefined);
-    if (who instanceof Response) return who;
-    return json(context, await seenBy(context).hub.driveContent(context.req.param("id")));
-  });
-  app.post("/api/v1/visits", limitBody(VISIT_MAX_BYTES), async (context) => {
-    const caller = signedInCaller(context);
-    if (caller instanceof Response) return caller;
-    const body = parseJsonBody(await context.req.text(), "send what `skerry drive read` sends");
-    const { visit, who: statedName } = validate(visitRequest, body, "request");
-    const who = authorize(caller, "drive", statedName);
-    if (who instanceof Response) return who;
+const CONTENT = commandRoute({
+  name: "getSiteDrive",
+  path: "/api/v1/sites/{id}/drive",
+  summary: "What a USB drive should bring to a site, with the hub's signed assignment",
+  answer: driveContent,
+  verbs: ["drive"],
+  sharedName: "the hub's token",
+  handle: ({ seen, parameters }) => seen.hub.driveContent(parameters.id),
+});
+
+const IMPORT = commandRoute({
+  name: "importVisit",
+  method: "post",
+  path: "/api/v1/visits",
+  summary: "Import a site's report, or a machine's request to join, from a USB drive",
+  body: visitRequest,
+  maxBodyBytes: VISIT_MAX_BYTES,
+  answer: visitAnswer,
+  verbs: ["drive"],
+  handle: async ({ seen, body, who }) => {
     try {
-      const answer = await importVisit(visit, who, seenBy(context));
-      return answer instanceof Response ? answer : json(context, answer);
+      return await importVisit(body.visit, who, seen);
     } catch (error) {
       // The code `sender` refuses the caller's role, and not the file.
       if (!isRefusal(error) || error.code === "sender") throw error;
       return problemResponse("bad-request", `the hub refuses this file: ${formatError(error)}`);
     }
-  });
-}
+  },
+});
+
+export const DRIVE_ROUTES: readonly ApiRoute[] = [CONTENT, IMPORT];
 
 async function importVisit(visit: Visit, who: string, { hub, joins }: SeenFleet): Promise<VisitAnswer | Response> {
   if (visit.kind === "Report/v1") {

@@ -1,5 +1,4 @@
 import { setImmediate } from "node:timers/promises";
-import type { Hono } from "hono";
 import * as z from "zod/mini";
 import { eventList } from "../../../shared/api/fleet.ts";
 import { formatTimestamp, siteId, timestamp } from "../../../shared/documents/schema-types.ts";
@@ -7,44 +6,44 @@ import type { StoredEvent } from "../../store/store.ts";
 import { versionsAndRemovals } from "../../views/bundles/known-versions.ts";
 import { eventView } from "../../views/fleet/fleet-view.ts";
 import type { HubPort } from "../../views/snapshot.ts";
-import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
+import { type ApiRoute, positiveNumber, readRoute } from "../api-route.ts";
 
 const EVENTS_PER_READ = 1000;
 
-const LIST = {
+const eventQuery = z.strictObject({
+  /** An empty value selects only the events of the hub itself. */
+  site: z.optional(z.union([siteId, z.literal("")], "must be a site id, or empty for the hub itself")),
+  /** Selects only the events that the hub has stored since this time. */
+  since: z.optional(timestamp),
+  /** Selects only the events that the hub has stored before this time. */
+  until: z.optional(timestamp),
+  /** Selects only the events that this person caused. */
+  who: z.optional(z.string().check(z.minLength(1), z.maxLength(200))),
+  /** This is `next` from the previous page. */
+  before: z.optional(positiveNumber(Number.MAX_SAFE_INTEGER)),
+  limit: z._default(positiveNumber(1000), 100),
+});
+
+const LIST = readRoute({
   name: "listEvents",
   path: "/api/v1/events",
   summary: "Events of sites and of the hub, the newest first",
-  query: z.strictObject({
-    /** An empty value selects only the events of the hub itself. */
-    site: z.optional(z.union([siteId, z.literal("")], "must be a site id, or empty for the hub itself")),
-    /** Selects only the events that the hub has stored since this time. */
-    since: z.optional(timestamp),
-    /** Selects only the events that the hub has stored before this time. */
-    until: z.optional(timestamp),
-    /** Selects only the events that this person caused. */
-    who: z.optional(z.string().check(z.minLength(1), z.maxLength(200))),
-    /** This is `next` from the previous page. */
-    before: z.optional(positiveNumber(Number.MAX_SAFE_INTEGER)),
-    limit: z._default(positiveNumber(1000), 100),
-  }),
+  query: eventQuery,
   answer: eventList,
-} satisfies ReadRoute;
-
-export const EVENT_ROUTES: readonly ReadRoute[] = [LIST];
-
-export function addEventRoutes(app: Hono): void {
-  addReadRoute(app, LIST, async ({ seen: { hub }, query }) => {
+  hasEtag: true,
+  handle: async ({ seen: { hub }, query }) => {
     const { events, next } = await findEvents(hub, query);
     const known = versionsAndRemovals(hub.read());
     const complete = await hub.eventsCompleteSince(query.site ?? (query.who === undefined ? undefined : ""));
     const reached = next === null ? Date.parse(query.since ?? "1970") : (events.at(-1)?.at ?? 0);
     const cut = complete !== null && reached < complete && { completeSince: formatTimestamp(complete) };
     return { events: events.map((row) => eventView(row, known)), next, ...cut };
-  });
-}
+  },
+});
 
-type EventQuery = z.output<typeof LIST.query>;
+export const EVENT_ROUTES: readonly ApiRoute[] = [LIST];
+
+type EventQuery = z.output<typeof eventQuery>;
 
 /** Keeps reading until the page is full, because few of the events may match. */
 async function findEvents(

@@ -1,4 +1,3 @@
-import type { Hono } from "hono";
 import * as z from "zod/mini";
 import { commitList } from "../../../shared/api/commits.ts";
 import { sitePast } from "../../../shared/api/site-past.ts";
@@ -8,55 +7,53 @@ import { AppError } from "../../../shared/errors.ts";
 import { findCommits } from "../../views/bundles/find-commits.ts";
 import { type Range, timeline } from "../../views/fleet/timeline.ts";
 import { pastOfSite } from "../../views/sites/site-past.ts";
-import { addReadRoute, type ReadRoute } from "../api-route.ts";
+import { type ApiRoute, readRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
 
 const DAY_MS = 86_400_000;
 
-const period = { since: z.optional(timestamp), until: z.optional(timestamp) };
+const period = z.strictObject({ since: z.optional(timestamp), until: z.optional(timestamp) });
 
-const TIMELINE = {
+const TIMELINE = readRoute({
   name: "getTimeline",
   path: "/api/v1/timeline",
   summary: "Past incidents and releases, and coming waves and freezes; by default from a day ago until a day from now",
-  query: z.strictObject({ ...period, kind: z.optional(z.literal("incident")) }),
+  query: z.strictObject({ ...period.shape, kind: z.optional(z.literal("incident")) }),
   answer: timelineView,
-} satisfies ReadRoute;
+  hasEtag: true,
+  handle: ({ seen: { hub }, query }) => {
+    const snapshot = hub.read();
+    return timeline(hub, snapshot, { ...rangeOf(query, snapshot.now), only: query.kind });
+  },
+});
 
-const COMMITS = {
+const COMMITS = readRoute({
   name: "findCommits",
   path: "/api/v1/commits",
   summary: "Commits of `main` by hash or by words of their subject, and how far each has come",
   query: z.strictObject({ search: z._default(z.string().check(z.maxLength(200)), "") }),
   answer: commitList,
-} satisfies ReadRoute;
+  // Only people without limits get the mirror, and they may also see all commits.
+  handle: ({ seen, query }) => findCommits(query.search, seen.hub.read(), seen.mirror === null),
+});
 
-const SITE_PAST = {
+const SITE_PAST = readRoute({
   name: "getSitePast",
   path: "/api/v1/sites/{id}/past",
   summary: "What a site ran during a period, who had approved that, and the site's faults",
-  query: z.strictObject(period),
+  query: period,
   answer: sitePast,
-} satisfies ReadRoute;
-
-export const HISTORY_ROUTES: readonly ReadRoute[] = [TIMELINE, COMMITS, SITE_PAST];
-
-export function addHistoryRoutes(app: Hono): void {
-  addReadRoute(app, TIMELINE, ({ seen: { hub }, query }) => {
-    const snapshot = hub.read();
-    return timeline(hub, snapshot, { ...rangeOf(query, snapshot.now), only: query.kind });
-  });
-  // Only people without limits get the mirror, and they may also see all commits.
-  addReadRoute(app, COMMITS, ({ seen, query }) => findCommits(query.search, seen.hub.read(), seen.mirror === null));
-  addReadRoute(app, SITE_PAST, ({ seen: { hub }, parameters: { id = "" }, query }) => {
+  handle: ({ seen: { hub }, parameters: { id }, query }) => {
     const { members, now } = hub.read();
     const member = members.find((site) => site.id === id);
     if (member === undefined) return problemResponse("not-found", `there is no site ${id}`);
     return pastOfSite(hub, member, rangeOf(query, now));
-  });
-}
+  },
+});
 
-function rangeOf(query: z.output<typeof SITE_PAST.query>, now: number): Range {
+export const HISTORY_ROUTES: readonly ApiRoute[] = [TIMELINE, COMMITS, SITE_PAST];
+
+function rangeOf(query: z.output<typeof period>, now: number): Range {
   const since =
     query.since === undefined
       ? Math.min(now, query.until === undefined ? now : Date.parse(query.until)) - DAY_MS

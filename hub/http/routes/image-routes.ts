@@ -1,68 +1,88 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { Context, Hono } from "hono";
-import { imageFileQuery, UPLOAD_PART_BYTES, uploadQuery } from "../../../shared/api/images.ts";
+import {
+  imageFileList,
+  imageFileQuery,
+  UPLOAD_PART_BYTES,
+  uploadAnswer,
+  uploadQuery,
+} from "../../../shared/api/images.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { grantsFor, isLimited } from "../../../shared/grants/grant.ts";
 import { listImageFiles, receivePart } from "../../../shared/mirror/image-files.ts";
-import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
-import type { ApiOptions } from "../options.ts";
-import { originOf } from "../origin.ts";
+import { type ApiRoute, type CommandRequest, commandRoute, readRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
-import { limitBody } from "../request-body.ts";
 
-const IMAGES_PATH = "/api/v1/images";
+const PATH = "/api/v1/images";
 
-/**
- * An upload cannot change what sites run, because sites verify each file against signed digests.
- */
-export function addImageRoutes(
-  app: Hono,
-  { mirror, audit, clock }: Pick<ApiOptions, "mirror" | "audit" | "clock">,
-): void {
-  const record = (context: Context, who: string, action: string, path: string) => {
-    const change = { action, target: `file ${path}`, reason: null, before: null, after: null };
-    return audit?.({ at: formatTimestamp(clock.now()), who, ...originOf(context), ...change });
-  };
-  app.get(IMAGES_PATH, async (context) =>
-    seenBy(context).mirror === null ? limited() : context.json({ files: await listImageFiles(mirror) }),
-  );
-  app.post(IMAGES_PATH, limitBody(UPLOAD_PART_BYTES), async (context) => {
-    const who = whoChanges(context);
-    if (who instanceof Response) return who;
-    const { path, sha256, ...query } = validate(uploadQuery, context.req.query(), "query");
-    const [size, offset] = [Number(query.size), Number(query.offset)];
+type FileChange = CommandRequest<typeof PATH, { path: string }, unknown, "images">;
+
+const LIST = readRoute({
+  name: "listImageFiles",
+  path: PATH,
+  summary: "The files of images in the hub's mirror",
+  answer: imageFileList,
+  handle: async ({ seen: { mirror } }) => (mirror === null ? limited() : { files: await listImageFiles(mirror) }),
+});
+
+/** An upload cannot change what sites run, because they verify files against signed digests. */
+const UPLOAD = commandRoute({
+  name: "uploadImageFile",
+  method: "post",
+  path: PATH,
+  summary: "Add the body, at most 1 MiB, to a file of an image",
+  query: uploadQuery,
+  maxBodyBytes: UPLOAD_PART_BYTES,
+  answer: uploadAnswer,
+  verbs: ["images"],
+  sharedName: "the hub's token",
+  handle: async (request) => {
+    if (hasLimitedRole(request)) return limited();
+    const { context, options, query } = request;
+    const part = { ...query, size: Number(query.size), offset: Number(query.offset) };
     const bytes = new Uint8Array(await context.req.arrayBuffer());
     try {
-      const received = await receivePart(mirror, { path, sha256, size, offset, bytes });
-      if (received === size) await record(context, who, "upload-image", path);
-      return context.json({ received });
+      const received = await receivePart(options.mirror, { ...part, bytes });
+      if (received === part.size) await record(request, "upload-image");
+      return { received };
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       return problemResponse(error.code === "storage" ? "unavailable" : "bad-request", error.message, {
         fix: error.fix,
       });
     }
-  });
-  app.delete(IMAGES_PATH, async (context) => {
-    const who = whoChanges(context);
-    if (who instanceof Response) return who;
-    const { path } = validate(imageFileQuery, context.req.query(), "query");
-    await rm(join(mirror, path), { force: true });
+  },
+});
+
+const DELETE = commandRoute({
+  name: "deleteImageFile",
+  method: "delete",
+  path: PATH,
+  summary: "Delete a file of an image",
+  query: imageFileQuery,
+  answer: imageFileQuery,
+  verbs: ["images"],
+  sharedName: "the hub's token",
+  handle: async (request) => {
+    if (hasLimitedRole(request)) return limited();
+    const { path } = request.query;
+    await rm(join(request.options.mirror, path), { force: true });
     // The entry is written afterwards, because on a full disk the deletion frees the space for it.
-    await record(context, who, "delete-image", path);
-    return context.json({ path });
-  });
+    await record(request, "delete-image");
+    return { path };
+  },
+});
+
+export const IMAGE_ROUTES: readonly ApiRoute[] = [LIST, UPLOAD, DELETE];
+
+async function record({ options, query, who, origin }: FileChange, action: string): Promise<void> {
+  const change = { action, target: `file ${query.path}`, reason: null, before: null, after: null };
+  await options.audit?.({ at: formatTimestamp(options.clock.now()), who, ...origin, ...change });
 }
 
-function whoChanges(context: Context): string | Response {
-  const caller = signedInCaller(context);
-  if (caller instanceof Response) return caller;
-  if (caller.kind === "shared") return "the hub's token";
-  const who = authorize(caller, "images", undefined);
-  return who instanceof Response || !grantsFor(caller.grants, "images").every(isLimited) ? who : limited();
+function hasLimitedRole({ caller }: FileChange): boolean {
+  return caller.kind === "person" && grantsFor(caller.grants, "images").every(isLimited);
 }
 
 function limited(): Response {

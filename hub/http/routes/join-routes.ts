@@ -1,14 +1,14 @@
 import type { Context, Hono } from "hono";
-import { newJoinBatch } from "../../../shared/api/joins.ts";
+import * as z from "zod/mini";
+import { joinBatchView, joinList, newJoinBatch } from "../../../shared/api/joins.ts";
 import { statedNameSchema } from "../../../shared/api/verb.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { joinRequest } from "../../../shared/messages/join.ts";
 import { type TrustMessage, toRelay } from "../../../shared/messages/relayed-documents.ts";
-import { json } from "../api-route.ts";
-import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
+import { type ApiRoute, commandRoute, json, readRoute } from "../api-route.ts";
 import type { ApiOptions } from "../options.ts";
-import { callerAddress, originOf } from "../origin.ts";
+import { callerAddress } from "../origin.ts";
 import { joinRefusalResponse, problemResponse } from "../problem-response.ts";
 import { limitBody, parseJsonBody } from "../request-body.ts";
 import { bearerToken } from "../request-guard.ts";
@@ -23,7 +23,51 @@ const BATCH_MAX_BYTES = 2 * 1024 * 1024;
 const ROOTS_MAX_COUNT = 1000;
 const SEND_REQUEST = "send the request that `skerry-agent install` makes";
 
-export function addJoinRoutes(app: Hono, options: ApiOptions): void {
+const LIST = readRoute({
+  name: "listJoins",
+  path: "/api/v1/joins",
+  summary: "Join files, and machines that wait",
+  answer: joinList,
+  handle: ({ seen }) => seen.joins.list(),
+});
+
+const CREATE = commandRoute({
+  name: "createJoin",
+  method: "post",
+  path: "/api/v1/joins",
+  summary: "Let machines join with the tokens of a join file",
+  body: newJoinBatch,
+  maxBodyBytes: BATCH_MAX_BYTES,
+  answer: joinBatchView,
+  verbs: ["join"],
+  handle: async ({ seen, body, who, origin }) => {
+    try {
+      return await seen.joins.create(body, who, origin);
+    } catch (error) {
+      if (error instanceof AppError && error.code === "usage") return problemResponse("conflict", error.message);
+      throw error;
+    }
+  },
+});
+
+const REVOKE = commandRoute({
+  name: "revokeJoin",
+  method: "delete",
+  path: "/api/v1/joins/{batch}",
+  summary: "End a join file",
+  query: z.object({ who: z.optional(statedNameSchema) }),
+  answer: joinBatchView,
+  verbs: ["join"],
+  handle: async ({ seen, parameters: { batch }, who, origin }) => {
+    const revoked = await seen.joins.revoke(batch, who, origin);
+    return revoked ?? problemResponse("not-found", `there is no join batch ${batch}`);
+  },
+});
+
+export const JOIN_ROUTES: readonly ApiRoute[] = [LIST, CREATE, REVOKE];
+
+/** Adds the routes that a machine calls before it is a site. */
+export function addMachineRoutes(app: Hono, options: ApiOptions): void {
   const { joins } = options;
   app.post("/join", limitBody(JOIN_MAX_BYTES), async (context) => {
     const request = validate(joinRequest, parseJsonBody(await context.req.text(), SEND_REQUEST), "join request");
@@ -32,34 +76,6 @@ export function addJoinRoutes(app: Hono, options: ApiOptions): void {
     return result.state === "refused" ? joinRefusalResponse(result) : json(context, result);
   });
   app.get("/roots", (context) => rootsResponse(context, options));
-  app.get("/api/v1/joins", (context) => json(context, seenBy(context).joins.list()));
-  app.post("/api/v1/joins", limitBody(BATCH_MAX_BYTES), async (context) => {
-    const caller = signedInCaller(context);
-    if (caller instanceof Response) return caller;
-    const batch = validate(newJoinBatch, parseJsonBody(await context.req.text(), "send a batch"), "request");
-    const who = authorize(caller, "join", batch.who);
-    if (who instanceof Response) return who;
-    try {
-      return json(context, await seenBy(context).joins.create(batch, who, originOf(context)));
-    } catch (error) {
-      if (error instanceof AppError && error.code === "usage") return problemResponse("conflict", error.message);
-      throw error;
-    }
-  });
-  app.delete("/api/v1/joins/:batch", async (context) => {
-    const caller = signedInCaller(context);
-    if (caller instanceof Response) return caller;
-    const statedName = context.req.query("who");
-    const who = authorize(
-      caller,
-      "join",
-      statedName === undefined ? undefined : validate(statedNameSchema, statedName, "who"),
-    );
-    if (who instanceof Response) return who;
-    const name = context.req.param("batch");
-    const revoked = await seenBy(context).joins.revoke(name, who, originOf(context));
-    return revoked === null ? problemResponse("not-found", `there is no join batch ${name}`) : json(context, revoked);
-  });
 }
 
 /** Returns the chain of roots, which a machine verifies starting from the root that it pins. */

@@ -1,17 +1,29 @@
-import type { Hono } from "hono";
-import type { PeopleList } from "../../../shared/api/people.ts";
+import { peopleList } from "../../../shared/api/people.ts";
+import { meView as meSchema } from "../../../shared/api/verb.ts";
 import { isLimited } from "../../../shared/grants/grant.ts";
 import { grantsOf } from "../../people/token-owner.ts";
-import { json } from "../api-route.ts";
-import { signedInCaller } from "../auth/auth.ts";
-import type { ApiOptions } from "../options.ts";
+import { type ApiRoute, readRoute } from "../api-route.ts";
+import { meView, signedInCaller } from "../auth/auth.ts";
 import { problemResponse } from "../problem-response.ts";
-import { addAuditRoutes } from "./audit-routes.ts";
 
-/** Adds the routes that say who may do what and who did what. Both cover the whole fleet. */
-export function addPeopleRoutes(app: Hono, { people }: Pick<ApiOptions, "people">): void {
-  if (people === undefined) return;
-  app.get("/api/v1/people", async (context) => {
+const ME = readRoute({
+  name: "getMe",
+  path: "/api/v1/me",
+  summary: "Who is signed in, and their roles",
+  answer: meSchema,
+  handle: ({ context }) => {
+    const caller = signedInCaller(context);
+    return caller instanceof Response ? caller : meView(caller);
+  },
+});
+
+const LIST = readRoute({
+  name: "listPeople",
+  path: "/api/v1/people",
+  summary: "Who may do what",
+  answer: peopleList,
+  handle: async ({ context, options: { people } }) => {
+    if (people === undefined) return context.notFound();
     const caller = signedInCaller(context);
     if (caller instanceof Response) return caller;
     if (caller.kind === "person" && caller.grants.every(isLimited))
@@ -20,8 +32,8 @@ export function addPeopleRoutes(app: Hono, { people }: Pick<ApiOptions, "people"
       name: owner.name,
       grants: [...grantsOf(owner)],
     }));
-    const groups = [...people.groups];
-    return json(context, { people: owners, groups } satisfies PeopleList);
-  });
-  addAuditRoutes(app, people);
-}
+    return { people: owners, groups: [...people.groups] };
+  },
+});
+
+export const PEOPLE_ROUTES: readonly ApiRoute[] = [ME, LIST];

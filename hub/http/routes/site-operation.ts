@@ -1,66 +1,104 @@
-import type { Context } from "hono";
-import { actionResultRequest, actionRunRequest } from "../../../shared/api/actions.ts";
-import { type RepairAnswer, restartRequest, resumeRequest, suspendRequest } from "../../../shared/api/repair.ts";
-import { validate } from "../../../shared/documents/validate.ts";
+import { actionAnswer, actionResultRequest, actionRunRequest } from "../../../shared/api/actions.ts";
+import {
+  type RepairAnswer,
+  repairAnswer,
+  restartRequest,
+  resumeRequest,
+  suspendRequest,
+} from "../../../shared/api/repair.ts";
 import { MAX_NOTE_LENGTH, type OperationRequest } from "../../../shared/messages/site-operation.ts";
 import { VERB_OF_OPERATION } from "../../people/commands.ts";
-import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
-import { originOf } from "../origin.ts";
+import { type ApiRoute, type CommandRequest, commandRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
-import { parseJsonBody } from "../request-body.ts";
 
-const BODIES = {
-  restart: restartRequest,
-  suspend: suspendRequest,
-  resume: resumeRequest,
-  run: actionRunRequest,
-  result: actionResultRequest,
-} as const;
+const RESTART = commandRoute({
+  name: "restartWorkload",
+  method: "post",
+  path: "/api/v1/sites/{id}/restart",
+  summary: "Ask a site to restart the Pods of a workload",
+  body: restartRequest,
+  answer: repairAnswer,
+  verbs: [VERB_OF_OPERATION.restart],
+  handle: (command) => {
+    const { bundle, workload, namespace, reason } = command.body;
+    const target = namespace === undefined ? { workload } : { workload, namespace };
+    return operate(command, { do: "restart", ...onlyBundle(bundle), ...target }, reason);
+  },
+});
 
-type Verb = OperationRequest["do"];
-type Person = { who?: string | undefined; reason?: string };
+const SUSPEND = commandRoute({
+  name: "suspendSite",
+  method: "post",
+  path: "/api/v1/sites/{id}/suspend",
+  summary: "Ask a site to let manual changes stay for a time",
+  body: suspendRequest,
+  answer: repairAnswer,
+  verbs: [VERB_OF_OPERATION.suspend],
+  handle: (command) => {
+    const { body, who } = command;
+    const note = `${body.reason} (${who})`.slice(0, MAX_NOTE_LENGTH).toWellFormed();
+    return operate(command, { do: "suspend", ...onlyBundle(body.bundle), for: body.for, note }, body.reason);
+  },
+});
 
-export async function handleSiteOperation(context: Context, verb: Verb): Promise<Response> {
-  const caller = signedInCaller(context);
-  if (caller instanceof Response) return caller;
-  const json = parseJsonBody(await context.req.text(), 'send {"reason": "TEXT"}');
-  const { who: statedName, reason = null } = validate<Person>(BODIES[verb], json, "request");
-  const who = authorize(caller, VERB_OF_OPERATION[verb], statedName);
-  if (who instanceof Response) return who;
-  const { hub } = seenBy(context);
-  const site = context.req.param("id") ?? "";
+const RESUME = commandRoute({
+  name: "resumeSite",
+  method: "post",
+  path: "/api/v1/sites/{id}/resume",
+  summary: "Ask a site to end the hub's suspension",
+  body: resumeRequest,
+  answer: repairAnswer,
+  verbs: [VERB_OF_OPERATION.resume],
+  handle: (command) => operate(command, { do: "resume", ...onlyBundle(command.body.bundle) }, command.body.reason),
+});
+
+const RUN = commandRoute({
+  name: "runAction",
+  method: "post",
+  path: "/api/v1/sites/{id}/run",
+  summary: "Ask a site to run an action of a bundle; a request with a known id starts nothing",
+  body: actionRunRequest,
+  answer: actionAnswer,
+  verbs: [VERB_OF_OPERATION.run],
+  handle: (command) => {
+    const { bundle, action, id, parameters, reason } = command.body;
+    return operate(command, { do: "run", bundle, action, id, parameters }, reason);
+  },
+});
+
+const RESULT = commandRoute({
+  name: "readActionResult",
+  method: "post",
+  path: "/api/v1/sites/{id}/result",
+  summary: "Ask a site for the state, exit code and output of an action",
+  body: actionResultRequest,
+  answer: actionAnswer,
+  verbs: [VERB_OF_OPERATION.result],
+  handle: (command) => {
+    const { bundle, action, id } = command.body;
+    return operate(command, { do: "result", bundle, action, ...(id !== undefined && { id }) }, null);
+  },
+});
+
+export const SITE_OPERATION_ROUTES: readonly ApiRoute[] = [RESTART, SUSPEND, RESUME, RUN, RESULT];
+
+async function operate(
+  { seen: { hub }, parameters: { id: site }, who, origin }: CommandRequest<"{id}", unknown, unknown, unknown>,
+  request: OperationRequest,
+  reason: string | null,
+): Promise<RepairAnswer | Response> {
   if (!hub.read().members.some(({ id }) => id === site))
     return problemResponse("not-found", `there is no site ${site}`);
-  const request = requestOf(verb, json, `${reason} (${who})`);
-  const result = await hub.operate({ site, request, who, reason, origin: originOf(context) });
+  const verb = request.do;
+  const result = await hub.operate({ site, request, who, reason, origin });
   if ("isUnanswered" in result) {
     const doubt = `, but it may have done it: look at \`skerry fleet events --site ${site}\``;
     return problemResponse("busy", `${site}: no answer in time${verb === "result" ? "" : doubt}`);
   }
   if ("refused" in result) return problemResponse("conflict", `${site}: ${result.refused}`);
-  const answer: RepairAnswer = { site, verb, ...result, words: `${site}: ${result.words}` };
-  return context.json(answer, 200, { "cache-control": "no-store" });
+  return { site, verb, ...result, words: `${site}: ${result.words}` };
 }
 
-function requestOf(verb: Verb, json: unknown, note: string): OperationRequest {
-  if (verb === "run") {
-    const { bundle, action, id, parameters } = actionRunRequest.parse(json);
-    return { do: verb, bundle, action, id, parameters };
-  }
-  if (verb === "result") {
-    const { bundle, action, id } = actionResultRequest.parse(json);
-    return { do: verb, bundle, action, ...(id !== undefined && { id }) };
-  }
-  const { bundle } = BODIES[verb].parse(json);
-  const only = bundle === undefined ? {} : { bundles: [bundle] };
-  if (verb === "resume") return { do: verb, ...only };
-  if (verb === "suspend")
-    return {
-      do: verb,
-      ...only,
-      for: suspendRequest.parse(json).for,
-      note: note.slice(0, MAX_NOTE_LENGTH).toWellFormed(),
-    };
-  const { workload, namespace } = restartRequest.parse(json);
-  return { do: verb, ...only, workload, ...(namespace !== undefined && { namespace }) };
+function onlyBundle(bundle: string | undefined): { bundles?: string[] } {
+  return bundle === undefined ? {} : { bundles: [bundle] };
 }

@@ -1,4 +1,3 @@
-import type { Hono } from "hono";
 import * as z from "zod/mini";
 import {
   siteDetails as detailsSchema,
@@ -24,7 +23,7 @@ import { knownVersions } from "../../views/bundles/known-versions.ts";
 import { siteDetails } from "../../views/sites/site-details.ts";
 import { siteList, siteRows } from "../../views/sites/site-list.ts";
 import { siteObjectList } from "../../views/sites/site-objects.ts";
-import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
+import { type ApiRoute, positiveNumber, readRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
 
 /** More events would take long to read, and would show versions from years ago. */
@@ -49,7 +48,7 @@ function listOf(words: readonly string[]) {
   return z.pipe(z.pipe(z.string(), split), z.array(z.enum(words)));
 }
 
-const LIST = {
+const LIST = readRoute({
   name: "listSites",
   path: "/api/v1/sites",
   summary: "Sites by id, filtered and in pages",
@@ -86,28 +85,7 @@ const LIST = {
     cursor: z.optional(siteId),
   }),
   answer: listSchema,
-} satisfies ReadRoute;
-
-const DETAILS = {
-  name: "getSite",
-  path: "/api/v1/sites/{id}",
-  summary: "One site: what runs there, why not something else, and what ran before",
-  query: z.strictObject({}),
-  answer: detailsSchema,
-} satisfies ReadRoute;
-
-const OBJECTS = {
-  name: "getSiteObjects",
-  path: "/api/v1/sites/{id}/objects",
-  summary: "The objects of a site with their health and drift, as the site sees them now",
-  query: z.strictObject({}),
-  answer: objectsSchema,
-} satisfies ReadRoute;
-
-export const SITE_ROUTES: readonly ReadRoute[] = [LIST, DETAILS, OBJECTS];
-
-export function addSiteRoutes(app: Hono): void {
-  addReadRoute(app, LIST, ({ seen, query }) =>
+  handle: ({ seen, query }) =>
     siteList(seen.hub.read(), seen.connections(), {
       ...query,
       selector: query.selector ?? {},
@@ -118,8 +96,15 @@ export function addSiteRoutes(app: Hono): void {
       brief: query.brief === "true",
       limit: query.brief === "true" ? BRIEF_PAGE : query.limit,
     }),
-  );
-  addReadRoute(app, DETAILS, async ({ seen: { hub, connections }, parameters: { id = "" } }) => {
+});
+
+const DETAILS = readRoute({
+  name: "getSite",
+  path: "/api/v1/sites/{id}",
+  summary: "One site: what runs there, why not something else, and what ran before",
+  query: z.strictObject({}),
+  answer: detailsSchema,
+  handle: async ({ seen: { hub, connections }, parameters: { id } }) => {
     const events = await hub.events({ site: id, limit: MAX_EVENTS });
     const snapshot = hub.read();
     const member = snapshot.members.find((site) => site.id === id);
@@ -144,9 +129,19 @@ export function addSiteRoutes(app: Hono): void {
     });
     const complete = await hub.eventsCompleteSince(id);
     return { ...details, ...(complete !== null && { completeSince: formatTimestamp(complete) }) };
-  });
-  addReadRoute(app, OBJECTS, async ({ seen: { hub }, parameters: { id = "" } }) => {
+  },
+});
+
+const OBJECTS = readRoute({
+  name: "getSiteObjects",
+  path: "/api/v1/sites/{id}/objects",
+  summary: "The objects of a site with their health and drift, as the site sees them now",
+  query: z.strictObject({}),
+  answer: objectsSchema,
+  handle: async ({ seen: { hub }, parameters: { id } }) => {
     const isKnown = hub.read().members.some((site) => site.id === id);
     return isKnown ? siteObjectList(id, await hub.objects(id)) : problemResponse("not-found", `there is no site ${id}`);
-  });
-}
+  },
+});
+
+export const SITE_ROUTES: readonly ApiRoute[] = [LIST, DETAILS, OBJECTS];

@@ -148,6 +148,7 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
     answers: [401, 403, 200, 200, 200, 200, 403],
   },
   "POST /api/v1/sites/:id/:verb": { path: "/api/v1/sites/s-2/sync", body: reason, ...VERB },
+  "POST /api/v1/sites/:id/revert": { path: "/api/v1/sites/s-2/revert", body: { ...reason, bundle: "pos" }, ...VERB },
   "POST /api/v1/sites/:id/logs": { path: "/api/v1/sites/s-2/logs", body: { workload: "till" }, ...VERB },
   "POST /api/v1/sites/:id/restart": {
     path: "/api/v1/sites/s-2/restart",
@@ -265,9 +266,7 @@ it("the table has every route of the hub, and no other", () => {
 
 it("the API document has every route of the API", () => {
   const routes = Object.keys(ROUTES).filter((route) => route.includes(" /api/v1/") && !route.includes("openapi"));
-  // The route for the verbs of a site serves it, but it has another body.
-  const revert = "POST /api/v1/sites/{id}/revert";
-  expect(DESCRIBED_ROUTES.toSorted()).toEqual([...routes.map(described), revert].toSorted());
+  expect(DESCRIBED_ROUTES.toSorted()).toEqual(routes.map(described).toSorted());
 });
 
 /** A route as the API document names it. */

@@ -293,13 +293,7 @@ it("carries out a verb for one site, and answers with what was done", async () =
 it.each<[UserRole[], string, string, string, string]>([
   [["approver"], siteUrl, "forbidden", "bea has the role approver, which does not allow redeploy", "ask a person"],
   [["admin"], siteUrl.replace("s-1", "s-9"), "not-found", "there is no site s-9", ""],
-  [
-    ["admin"],
-    siteUrl.replace("redeploy", "reboot"),
-    "not-found",
-    "there is no verb reboot for a site",
-    "use sync, retry",
-  ],
+  [["admin"], siteUrl.replace("redeploy", "reboot"), "not-found", "there is no verb reboot", "use sync, retry"],
   [
     ["admin"],
     siteUrl.replace("redeploy", "retry"),
