@@ -111,6 +111,7 @@ build:
   - content/tool-output.ts
   - content/unread-files.ts
   - error-list.ts
+  - harms.ts
   - history-position.ts
   - images/cosign-rules.ts
   - images/image-name.ts

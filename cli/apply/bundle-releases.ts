@@ -36,7 +36,7 @@ import {
 import { bundleRule, checkContent, reviewRelease } from "../release/review-release.ts";
 import { signRelease } from "../release/run-release.ts";
 import { hasContentOf } from "../release/versions/choose-version.ts";
-import { differentValueWarnings } from "../secrets/different-values.ts";
+import { differentValues } from "../secrets/different-values.ts";
 import { chooseVersions, publishedVersion, type VersionMove } from "./choose-versions.ts";
 import {
   attempt,
@@ -291,12 +291,14 @@ async function releaseStep(
   const rollouts = promotions.map(({ rollout }) => rollout);
   const starting = promotions.filter(startsNewVersion).map(({ rollout }) => rollout);
   const before = await versionBefore(comparison, release, rollouts);
-  const chosen = releaseAs(release, { version, before, outdated: rollouts, reverted: [] });
+  const isRevert = rollouts.some(({ change }) => change === "reverted");
+  const choice = { version, before, outdated: rollouts, reverted: [], isRevert: isRevert || isRollback };
+  const chosen = releaseAs(release, choice);
   // An edit of bundle.yaml would make a revert of its neighbouring lines conflict. But signed
   // delays begin at the version's commit, so that commit must not be an old one.
   const hasDelays = !isRollback && built.manifest.scope.some(({ after }) => after !== undefined);
   const plan = hasDelays ? await withVersionInSource(chosen) : chosen;
-  const review = await reviewRelease(signing, plan, starting, {}, differentValueWarnings);
+  const review = await reviewRelease(signing, plan, starting, {}, differentValues);
   await refuseNewSecrets(draft.folder, [...plan.draft.edits.keys()], plan.draft.edits);
   const next = {
     ...built.manifest,
@@ -329,7 +331,6 @@ async function releaseStep(
       comparison.notice("no rollback", draft.paths, noRollbackText(rollout, obstacle, schedule));
   }
   noteReplacedVersions(comparison, release, { version, rollouts });
-  const isRevert = rollouts.some(({ change }) => change === "reverted");
   const moved = release.rollouts.map((each) => each.name);
   const others = await otherRollouts(comparison, { ...shown, moved, isRevert, paths: draft.paths }, runs);
   const ofMoves = starting.length === 0 ? null : rolloutRule(root);

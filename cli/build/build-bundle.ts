@@ -35,6 +35,7 @@ import { sourcePaths } from "./content/source-paths.ts";
 import { requireCommittedSources } from "./content/unread-files.ts";
 import { type Variant, variantsToPatches } from "./content/variants.ts";
 import { combineErrors, ErrorList } from "./error-list.ts";
+import type { Acceptance, Harm } from "./harms.ts";
 import { positionInHistory, positionOfDraft, requireDelegation } from "./history-position.ts";
 import { phasesWithHooks } from "./hook-phases.ts";
 import { mayCutLink, withHubCheck } from "./hub-check.ts";
@@ -60,6 +61,9 @@ export interface BuiltBundle {
   written: WrittenContent;
   /** Each warning begins with `file:line`. */
   warnings: string[];
+  /** The sources alone show these harms. Whoever leads up to a signature must refuse them. */
+  harms: Harm[];
+  acceptance: Acceptance;
 }
 
 /** Tells what the sources say apart from what the build has filled in. */
@@ -185,6 +189,7 @@ export async function tryBuild(
     ...(await versionWarnings(folder, source, readHistory)),
   ];
   const warnings = [...new Set(found)];
+  const harms: Harm[] = [];
   const unsigned = {
     manifest: policy,
     delegation: delegation ?? NO_DELEGATION,
@@ -226,7 +231,17 @@ export async function tryBuild(
   const choices = checked === null ? [] : [checked, { health: policy.health, minAgent: policy.minAgent }];
   const written = { files: [...plain, ...encrypted, ...ofSecrets.files], defaults: source.defaults, choices };
   return {
-    built: { manifest, body, digest: sha256Hex(body), files: content, sources: files, written, warnings },
+    built: {
+      manifest,
+      body,
+      digest: sha256Hex(body),
+      files: content,
+      sources: files,
+      written,
+      warnings,
+      harms,
+      acceptance: source.acceptance,
+    },
     faults,
     warnings,
   };

@@ -27,6 +27,7 @@ import {
   valuesPath,
 } from "./content/chart-source.ts";
 import { copiedFolder, type GitFolder, type GitSource, gitFolder, gitSource } from "./content/git-source.ts";
+import { type Acceptance, HARM_NAME } from "./harms.ts";
 import { type CosignRule, cosignRule } from "./images/cosign-rules.ts";
 
 const { scope, logs, repair, requires, variables, phases, recreate, hold, checks, minAgent, health, drift, prune } =
@@ -163,6 +164,8 @@ export const bundleSource = z.strictObject({
     ),
   ),
   checks,
+  /** Names the harms for which Skerry does not refuse a version. */
+  accept: z.optional(z.array(textPattern("must be the name in a refusal, as in reverted:1.4.3", HARM_NAME))),
 });
 
 type BundleYaml = z.infer<typeof bundleSource>;
@@ -202,6 +205,7 @@ export interface BundleSource {
   /** The paths are relative to bundle.yaml, and `*` matches any part of a name. */
   secrets: readonly string[];
   plainSecrets: readonly string[];
+  acceptance: Acceptance;
   /** `file` is relative to bundle.yaml, and `signed.job` is its path in the version. */
   actions: readonly { name: string; file: string; signed: ActionDeclaration }[];
   clusterScoped: readonly string[];
@@ -287,6 +291,7 @@ export function readBundleSource(text: string, file: string): BundleSource {
     overlays: overlayFiles(value, "patch", where),
     secrets: value.secrets ?? [],
     plainSecrets: value.plainSecrets ?? [],
+    acceptance: { file, names: value.accept ?? [] },
     actions,
     clusterScoped: value.clusterScoped ?? [],
     movesTo: value.movesTo,

@@ -15,6 +15,15 @@ export function withVersion(text: string, version: string): string {
   return `${text.slice(0, node.range[0])}${versionInYaml(version)}${text.slice(node.range[1])}`;
 }
 
+/** Adds items to a list at the top level, which is created if the file lacks it. */
+export function withListItems(text: string, key: string, items: readonly string[]): string {
+  if (items.length === 0) return text;
+  return editYaml(text, (document) => {
+    if (!document.has(key)) document.set(key, document.createNode([]));
+    for (const item of items) document.addIn([key], item);
+  });
+}
+
 /** Without quotes, `1.10` would be a number, and `2026-11-01` a date. */
 export function versionInYaml(version: string): string {
   return /^v?\d+\.\d+\.\d+/.test(version) ? version : JSON.stringify(version);

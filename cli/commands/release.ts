@@ -19,7 +19,7 @@ import { outlastHub } from "../inspect/outlast-hub.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
 import { release } from "../release/run-release.ts";
 import { withWarningsLast } from "../release/warnings-last.ts";
-import { differentValueWarnings } from "../secrets/different-values.ts";
+import { differentValues } from "../secrets/different-values.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { collect, withHubAddress, withMessageOption } from "./options.ts";
 import { findRun, IN_PROGRESS, parseDuration, watchRollout } from "./rollout/status.ts";
@@ -36,6 +36,7 @@ interface ReleaseOptions extends CommitOptions, WatchOptions {
   ref?: string[];
   version?: string;
   delegate?: true;
+  accept?: string[];
   to?: string;
 }
 
@@ -61,6 +62,11 @@ export function withWatchOptions(command: Command): Command {
   );
 }
 
+function withReleaseOptions(command: Command): Command {
+  command.option("--accept <name>", "accept the harm that a refusal names, and write that into bundle.yaml", collect);
+  return withWatchOptions(withCommitOptions(command));
+}
+
 export function releaseCommand(context: CliContext): Command {
   const command = new Command("release")
     .description("commit, build, sign, publish and roll out bundles/<name>; does nothing if nothing is new")
@@ -72,6 +78,7 @@ export function releaseCommand(context: CliContext): Command {
         "ref",
         "version",
         "delegate",
+        "accept",
       ]),
     )
     .option("--image <name:tag>", "use this tag of an image; repeat it for several images", collect)
@@ -88,8 +95,8 @@ export function releaseCommand(context: CliContext): Command {
     )
     .option("--second-key <file>", "also sign with this key; --delegate adds it to the root, and accepts a .pub file")
     .option("--to <folder>", "also publish the version to this mirror folder; its images go there, not to the hub");
-  return withWatchOptions(withCommitOptions(command)).action(async (names: string[], options: ReleaseOptions) => {
-    const { image: images = [], version, delegate, secondKey } = options;
+  return withReleaseOptions(command).action(async (names: string[], options: ReleaseOptions) => {
+    const { image: images = [], version, delegate, secondKey, accept } = options;
     checkArguments(names, options);
     const signing = await openSigningContext(context, options);
     const errors = new ErrorList();
@@ -97,8 +104,17 @@ export function releaseCommand(context: CliContext): Command {
     await withWarningsLast(signing, async (quiet) => {
       // One broken bundle must not hold back the others.
       for (const folder of options.all ? await releasedFolders(signing, errors) : new Set(names)) {
-        const request = { folder, images, charts: options.chart, refs: options.ref, version, delegate, secondKey };
-        const plan = await errors.attempt(() => release(quiet, request, options, differentValueWarnings), null);
+        const request = {
+          folder,
+          images,
+          charts: options.chart,
+          refs: options.ref,
+          version,
+          delegate,
+          secondKey,
+          accept,
+        };
+        const plan = await errors.attempt(() => release(quiet, request, options, differentValues), null);
         if (plan !== null) plans.push(plan);
       }
     });
@@ -113,19 +129,20 @@ export function bundleRemoveCommand(context: CliContext): Command {
     .description("release a version that deletes the bundle everywhere, or at some sites, in waves")
     .argument("<name>", "folder in bundles/")
     .option("-l, --selector <labels>", "only from the sites with these labels, as for kubectl");
-  return withWatchOptions(withCommitOptions(command)).action(
-    async (folder: string, options: CommitOptions & WatchOptions & { selector?: string }) => {
-      const signing = await openSigningContext(context, options);
-      const request = { folder, images: [], remove: true, selector: options.selector };
-      await finish(signing, [await withWarningsLast(signing, (quiet) => release(quiet, request, options))], options);
-    },
-  );
+  return withReleaseOptions(command).action(async (folder: string, options: ReleaseOptions & { selector?: string }) => {
+    const signing = await openSigningContext(context, options);
+    const request = { folder, images: [], remove: true, selector: options.selector, accept: options.accept };
+    await finish(signing, [await withWarningsLast(signing, (quiet) => release(quiet, request, options))], options);
+  });
 }
 
-function checkArguments(names: readonly string[], { all, image = [], chart, ref, version }: ReleaseOptions): void {
+function checkArguments(
+  names: readonly string[],
+  { all, image = [], chart, ref, version, accept }: ReleaseOptions,
+): void {
   if ((names.length === 0) === (all === undefined)) throw new AppError("usage", "name one bundle, or use --all");
-  if (names.length > 1 && (image[0] ?? chart ?? ref ?? version) !== undefined) {
-    throw new AppError("usage", "--image, --chart, --ref and --version work for only one bundle at a time");
+  if (names.length > 1 && (image[0] ?? chart ?? ref ?? version ?? accept) !== undefined) {
+    throw new AppError("usage", "--image, --chart, --ref, --version and --accept work for only one bundle at a time");
   }
   const name = names.find((each) => !dnsLabel.safeParse(each).success);
   if (name !== undefined) {

@@ -3,6 +3,7 @@ import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
 import { AGENT_NAMESPACE, type Delegation, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
+import { isHigherVersion } from "../../shared/semver.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { refuseFutureEpoch } from "../../shared/verify/bundle.ts";
 import { type BuildResult, type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
@@ -10,11 +11,12 @@ import { type BundleSource, gitSourcesOf, readBundleSource } from "../build/bund
 import { lacksKey, MissingRights } from "../build/checks/missing-rights.ts";
 import { workTreeWarnings } from "../build/checks/work-tree.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
+import { HARM_NAME } from "../build/harms.ts";
 import { type HistoryPosition, positionInHistory, requireDelegation } from "../build/history-position.ts";
 import { MissingDigest } from "../build/images/lock-file.ts";
 import type { Checkout } from "../checkout/checkout.ts";
 import { type Draft, openDraft, withFile, withoutUnreadFiles } from "../checkout/draft.ts";
-import { editYaml, withVersion } from "../checkout/edit-yaml.ts";
+import { editYaml, withListItems, withVersion } from "../checkout/edit-yaml.ts";
 import {
   AGENT_BUNDLE,
   agentDelegation,
@@ -60,6 +62,8 @@ export interface ReleaseRequest {
   delegate?: boolean | undefined;
   /** Names the file of a second key, for a delegation that needs two signatures. */
   secondKey?: string | undefined;
+  /** These names of harms are added to `accept` in bundle.yaml. */
+  accept?: readonly string[] | undefined;
 }
 
 export interface ReleasePlan {
@@ -73,6 +77,8 @@ export interface ReleasePlan {
   /** This is the final place in the history, which depends on the chosen version. */
   position: HistoryPosition;
   isPublished: boolean;
+  /** Is true if the release only takes changes back. No refusal stops it then. */
+  isRevert: boolean;
   history: SignedHistory;
   /** This is the version that the release replaces, which the diff is based on. */
   before: VersionContent | null;
@@ -105,7 +111,7 @@ export interface BuiltRelease extends Omit<ReleasePlan, keyof VersionChoice | "p
   replaces: string | null | undefined;
 }
 
-type VersionChoice = Pick<ReleasePlan, "version" | "before" | "outdated" | "reverted">;
+type VersionChoice = Pick<ReleasePlan, "version" | "before" | "outdated" | "reverted" | "isRevert">;
 
 /** Builds and checks everything that a release needs, without changing any file. */
 export async function planRelease(
@@ -128,7 +134,8 @@ export async function buildRelease(
 ): Promise<BuiltRelease> {
   const { repository } = checkout;
   const errors = new ErrorList();
-  const { draft, partial, notes = [] } = await draftRelease(context, checkout, roots, request, errors);
+  const { partial, notes = [], ...drafted } = await draftRelease(context, checkout, roots, request, errors);
+  const draft = await withAccepted(drafted.draft, request.accept ?? []);
   const file = `${draft.path}/bundle.yaml`;
   const source = readBundleSource((await readCommittedText(draft, file)) ?? "", file);
   const { name } = source;
@@ -189,6 +196,19 @@ async function draftRelease(
   return await updateSources(context, checkout, roots.newest.document, opened, request, errors);
 }
 
+async function withAccepted(draft: Draft, names: readonly string[]): Promise<Draft> {
+  const wrong = names.find((name) => !HARM_NAME.test(name));
+  if (wrong !== undefined) {
+    throw new AppError("usage", `--accept ${wrong} names no harm`, { fix: "copy the name from the refusal" });
+  }
+  if (names.length === 0) return draft;
+  const file = `${draft.path}/bundle.yaml`;
+  const text = (await readCommittedText(draft, file)) ?? "";
+  const known = readBundleSource(text, file).acceptance.names;
+  const added = [...new Set(names)].filter((name) => !known.includes(name));
+  return await withFile(draft, file, withListItems(text, "accept", added));
+}
+
 /** A new bundle gets a first delegation, and `--delegate` widens one that is too narrow. */
 async function buildWithRights(
   context: CliContext,
@@ -245,7 +265,9 @@ async function chooseForRelease(
     if (await hasNamed(checkout, rollout.file, version)) reverted.push(rollout);
   }
   const before = contents.find(({ manifest }) => manifest.version !== version) ?? null;
-  return { version, before, outdated: behind.filter((rollout) => !reverted.includes(rollout)), reverted };
+  const outdated = behind.filter((rollout) => !reverted.includes(rollout));
+  const isRevert = outdated.length > 0 && outdated.every((each) => isHigherVersion(each.deployed ?? "", version));
+  return { version, before, outdated, reverted, isRevert };
 }
 
 /** Returns false if the newest root has removed a signer of the version, or asks for more. */
@@ -328,7 +350,16 @@ export async function openBundle(context: CliContext, repository: Repository, na
 }
 
 /** These settings still mean something in a version without objects. */
-const KEPT_IN_REMOVAL: ReadonlySet<string> = new Set(["kind", "name", "version", "scope", "prune", "hold", "epoch"]);
+const KEPT_IN_REMOVAL: ReadonlySet<string> = new Set([
+  "kind",
+  "name",
+  "version",
+  "scope",
+  "prune",
+  "hold",
+  "epoch",
+  "accept",
+]);
 
 async function asRemoval(draft: Draft): Promise<Draft> {
   const file = `${draft.path}/bundle.yaml`;

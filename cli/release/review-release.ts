@@ -7,6 +7,7 @@ import { AppError } from "../../shared/errors.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import { lineEndingWarnings } from "../build/checks/work-tree.ts";
+import { refuseHarms, warnOfHarms } from "../build/harms.ts";
 import { requireDelegation } from "../build/history-position.ts";
 import { pathsToCommit } from "../checkout/draft.ts";
 import { editYaml, withVersion } from "../checkout/edit-yaml.ts";
@@ -48,7 +49,10 @@ export async function checkContent(
   return { notes, faults };
 }
 
-/** Warns of what the release would do at the sites. Throws if the version cannot reach them. */
+/**
+ * Warns of what the release would do at the sites. Throws if the version cannot reach them, or
+ * would do a harm that nobody has accepted.
+ */
 export async function reviewRelease(
   signing: SigningContext,
   plan: ReleasePlan,
@@ -63,10 +67,13 @@ export async function reviewRelease(
   await warnOfLostEffects(signing, plan);
   context.printNotes("warning", await revertedContentWarnings(signing, plan));
   await checkImages(signing, plan, mirror);
-  const moves = await reviewMoves(signing, plan, compareValues);
+  const { moves, harms: ofMoves } = await reviewMoves(signing, plan, compareValues);
   context.printNotes("warning", plan.built.warnings);
   context.printNotes("warning", await lineEndingWarnings(plan.draft, plan.before?.manifest.source.commit));
-  return { ...moves, toSign };
+  const harms = [...(plan.isPublished ? [] : plan.built.harms), ...ofMoves];
+  if (plan.isRevert) warnOfHarms(context, harms, plan.built.acceptance);
+  else refuseHarms(harms, plan.built.acceptance);
+  return { moves, toSign };
 }
 
 /**

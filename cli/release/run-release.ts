@@ -31,7 +31,7 @@ import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.t
 import { causesOf } from "./cause-commits.ts";
 import { pauseWarnings } from "./checks/pause-warnings.ts";
 import { stopSentence } from "./describe-version.ts";
-import { type CompareValues, confirmMoves } from "./moves/review-moves.ts";
+import { type CompareValues } from "./moves/review-moves.ts";
 import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
 import {
   bundleRule,
@@ -76,7 +76,6 @@ export async function release(
   await printRelease(signing, roots, plan, review);
   if (signing.publishes !== "nothing") context.printNotes("warning", await pauseWarnings(context, plan));
   if (signing.dryRun) return plan;
-  await confirmMoves(signing, plan, review);
   const order = { command: commandOf(request), verb: request.remove ? "Remove" : "Release", mirror } as const;
   if (signing.publishes === "nothing") await proposeRelease(signing, plan, review, order);
   else await signRelease(signing, plan, review, order);

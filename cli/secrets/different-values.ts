@@ -2,6 +2,7 @@ import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import type { Harm } from "../build/harms.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import type { SharedVariables } from "../release/moves/review-moves.ts";
 import { readRootChain } from "../sign/root-chain.ts";
@@ -11,13 +12,13 @@ import { sealerOf } from "./seal-records.ts";
 import { isOf, NAMED_SITES, selects } from "./values-file.ts";
 
 /**
- * Warns of secret variables whose values change when the objects are handed over, while the data
+ * Finds the secret variables whose values change when the objects are handed over, while the data
  * that they protect stays. Only a reader of the values can compare them.
  */
-export async function differentValueWarnings(
+export async function differentValues(
   { context, checkout }: SigningContext,
   { giver, receiver, names, records }: SharedVariables,
-): Promise<string[]> {
+): Promise<Harm[]> {
   if (names.length === 0) return [];
   const { folder } = checkout.repository;
   let opened: OpenEntry[] = [];
@@ -30,16 +31,20 @@ export async function differentValueWarnings(
     opened = await Promise.all(entries.map(async (entry) => ({ entry, content: await sealer.open(entry) })));
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    return [`cannot compare the values of ${names.join(", ")} in ${giver} and ${receiver}: ${error.message}`];
+    const what = `${names.join(", ")} in ${giver} and ${receiver}`;
+    context.printNotes("warning", [`cannot compare the values of ${what}: ${error.message}`]);
+    return [];
   }
-  return names.flatMap((name) => {
+  return names.flatMap((name): Harm[] => {
     const [old = [], next = []] = [giver, receiver].map((bundle) =>
       opened.filter(({ entry }) => isOf(entry, { bundle, name })),
     );
     const sites = records.filter((record) => valueOf(old, record) !== valueOf(next, record)).map(({ id }) => id);
     if (sites.length === 0 && equalJson(forLaterSites(old), forLaterSites(next))) return [];
     const where = sites.length > 0 ? listFirst(sites, NAMED_SITES) : "sites that open later";
-    return `${name} differs between ${giver} and ${receiver} at ${where}. The value would change there when ${receiver} takes over, although the volumes stay. Before that, run \`skerry secret set ${receiver} ${name} --same-as ${giver}\`.`;
+    const message = `${name} differs between ${giver} and ${receiver} at ${where}. The value would change there when ${receiver} takes over, although the volumes stay`;
+    const fix = `first run \`skerry secret set ${receiver} ${name} --same-as ${giver}\``;
+    return [{ kind: "unsafe-move", subject: `${giver}/${name}`, message, fix }];
   });
 }
 

@@ -66,6 +66,7 @@ examples:
       minAgent: 0.2.0
       secretVariables: [DB_PASSWORD]
       plainSecrets: [shop/demo]
+      accept: [reverted:1.4.1]
       clusterScoped: [ClusterIssuer.cert-manager.io]
       checks: [{ cel: "object.kind != 'Pod'", message: no bare pods }]
   - title: A chart of a repository, with a kustomization from Git
@@ -178,6 +179,7 @@ keys:
   epoch: The epoch of the delegation in the root.
   remove: If `true`, sites delete the bundle. Such a version has no `content`.
   minAgent: The oldest agent that may run this version. The build raises it if the bundle needs a newer one.
+  accept: The names of [harms](release-rules.md#refusals) for which `skerry` does not refuse a version. They are no part of a version.
   plainSecrets: Secrets that may be in the bundle unencrypted, by name, or by namespace and name.
   clusterScoped: Custom kinds without namespaces whose CRDs are not in the bundle. The build leaves out the namespace of their objects, and `release --delegate` adds the kinds to the root.
   checks[].cel: A CEL expression that must be true for each object (`object`), in the build and at the site.

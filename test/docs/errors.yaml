@@ -149,6 +149,8 @@ codes:
       cure: Correct the object, or the rule.
     - cause: An object violates a Kyverno policy or a Rego rule of the fleet repository.
       cure: Change the object, or add an exception to the policy.
+    - cause: Skerry expects a version to do harm.
+      cure: Follow the advice in the message, or [accept the harm](release-rules.md#refusals).
   patch:
     - cause: An overlay has no target, or cannot be applied to it.
       cure: Write `apiVersion`, `kind`, `metadata.name` and `metadata.namespace` as in the target.

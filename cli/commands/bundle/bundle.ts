@@ -8,6 +8,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { buildBundle } from "../../build/build-bundle.ts";
 import { bundleSource } from "../../build/bundle-source.ts";
+import { refuseHarms } from "../../build/harms.ts";
 import { createBundle, lacksOnlyBundleYaml } from "../../build/new-bundle.ts";
 import { readStagedBundle, stageBundle } from "../../build/staged-bundle.ts";
 import { parseVersion } from "../../bundle-version.ts";
@@ -70,6 +71,9 @@ export function bundleCommand(context: CliContext): Command {
       const built = await asSignedBefore(context, repository, chain, fresh);
       context.printNotes("warning", built.warnings);
       await enforcePolicies(context, repository, built);
+      // Anybody may build a published version again, to compare its digest.
+      const { versions } = await history(built.manifest.name);
+      if (versions.every(({ digest }) => digest !== built.digest)) refuseHarms(built.harms, built.acceptance);
       const file = await stageBundle(repository.folder, built, context.journal);
       const { manifest, digest } = built;
       context.print(`${manifest.name}@${manifest.version} ${manifest.epoch}.${manifest.seq} sha256:${digest}`, file);
@@ -83,6 +87,7 @@ export function bundleCommand(context: CliContext): Command {
       const history = historyReader(context, repository, chain);
       const { built } = await buildWorkTree(context, repository, path, newest.document, history);
       await enforcePolicies(context, repository, built, "work tree");
+      refuseHarms(built.harms, built.acceptance);
       context.print(`${path}: no errors`);
     });
   command

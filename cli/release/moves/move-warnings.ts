@@ -9,6 +9,7 @@ import {
 import { MOVES_TO_ANNOTATION, movesToOf } from "../../../shared/kubernetes/moves-to.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { configReadsOf, restartAnnotationOf } from "../../../shared/render/config-readers.ts";
+import type { Harm } from "../../build/harms.ts";
 import type { BundleVersion } from "../../inspect/diff-bundles.ts";
 import { contentPairs, objectsByIdentity } from "../site-content.ts";
 import { copyIn, type Move } from "./find-moves.ts";
@@ -35,29 +36,47 @@ export function nameObjects(objects: readonly KubeObject[]): string {
   );
 }
 
+export function unsafeMove({ stage, other, objects }: MoveGroup, message: string, fix: string): Harm {
+  const details = [stage, ...objects.map((object) => identityOf(refOf(object))).toSorted()];
+  return { kind: "unsafe-move", subject: other, details, message, fix };
+}
+
+/** Returns the harms that need no hub. `other` is the bundle that the group names. */
+export function moveHarms(group: MoveGroup, built: BundleVersion, other: OtherBundle | undefined): Harm[] {
+  const { name } = built.manifest;
+  const { stage, objects } = group;
+  const names = nameObjects(objects);
+  if (stage === "leaves" || stage === "arrives") {
+    const [from, to] = stage === "leaves" ? [name, group.other] : [group.other, name];
+    const message = `these objects leave the bundle ${from} and appear in ${to}: ${names}. A site that updates ${from} first may delete them`;
+    return [unsafeMove(group, message, steps(from, to))];
+  }
+  if (stage === "lost") {
+    const message = `these objects were annotated to move to the bundle ${group.other}, which does not have them: ${names}. Sites will delete them`;
+    return [unsafeMove(group, message, `to keep them, copy them there and release ${group.other} first`)];
+  }
+  if ((stage !== "gives" && stage !== "receives") || !other?.next.version) return [];
+  const different = differentCopies(objects, built, other.next.version);
+  if (different.length === 0) return [];
+  const [giver, receiver] = stage === "gives" ? [name, group.other] : [group.other, name];
+  const message = `these objects differ between ${giver} and ${receiver}: ${nameObjects(different)}. A site may hand them over after the health check of ${receiver}, so that nothing tests the difference or rolls it back`;
+  return [
+    unsafeMove({ ...group, objects: different }, message, "make the copies equal, and change them after the move"),
+  ];
+}
+
 /** Returns the warnings that need no hub. `other` is the bundle that the group names. */
 export function moveWarnings(group: MoveGroup, built: BundleVersion, other: OtherBundle | undefined): string[] {
   const { name } = built.manifest;
   const names = nameObjects(group.objects);
   switch (group.stage) {
-    case "leaves":
-    case "arrives": {
-      const [from, to] = group.stage === "leaves" ? [name, group.other] : [group.other, name];
-      return [
-        `these objects leave the bundle ${from} and appear in ${to}: ${names}. A site that updates ${from} first may delete them. ${steps(from, to)}`,
-      ];
-    }
     case "shared":
       return [
-        `the bundle ${group.other} has these objects too: ${names}. Sites that run it refuse this version as \`claimed\`. ${steps(group.other, name)}`,
+        `the bundle ${group.other} has these objects too: ${names}. Sites that run it refuse this version as \`claimed\`; ${steps(group.other, name)}.`,
       ];
     case "no-receiver":
       return [
         `these objects are annotated to move to the bundle ${group.other}, which does not have them: ${names}. They stay with ${name} until you copy them there and release ${group.other}.`,
-      ];
-    case "lost":
-      return [
-        `these objects were annotated to move to the bundle ${group.other}, which does not have them: ${names}. Sites will delete them. To keep them, copy them there and release ${group.other} first.`,
       ];
     case "finished":
       return [
@@ -66,17 +85,16 @@ export function moveWarnings(group: MoveGroup, built: BundleVersion, other: Othe
     case "gives":
     case "receives":
       return other === undefined ? [] : copyWarnings(group, built, other);
-    case "handed-over":
-    case "left-behind":
+    default:
       return [];
   }
 }
 
 function steps(from: string, to: string): string {
   return (
-    `To move them safely: (1) keep them in ${from}, and add the annotation \`${MOVES_TO_ANNOTATION}: ${to}\`; ` +
+    `to move them safely: (1) keep them in ${from}, and add the annotation \`${MOVES_TO_ANNOTATION}: ${to}\`; ` +
     `(2) copy them to ${to} with that annotation, and release both bundles; ` +
-    `(3) when all sites run both versions, delete them from ${from}.`
+    `(3) when all sites run both versions, delete them from ${from}`
   );
 }
 
@@ -84,18 +102,12 @@ function copyWarnings({ stage, objects }: MoveGroup, built: BundleVersion, { nam
   const [giver, receiver] = stage === "gives" ? [built.manifest.name, name] : [name, built.manifest.name];
   const copies = objects.flatMap((object) => [object, copyIn(next, object) ?? object]);
   const unannotated = copies.filter((copy) => movesToOf(copy) !== receiver);
-  const different = next.version === null ? [] : differentCopies(objects, built, next.version);
   const separated = stage === "gives" ? separatedReaders(objects, built) : [];
   return [
     ...(unannotated.length === 0
       ? []
       : [
           `these objects need the annotation \`${MOVES_TO_ANNOTATION}: ${receiver}\` in both ${giver} and ${receiver}, but have it in only one: ${nameObjects(unannotated)}. Until then, sites may not hand them over.`,
-        ]),
-    ...(different.length === 0
-      ? []
-      : [
-          `these objects differ between ${giver} and ${receiver}: ${nameObjects(different)}. A site may hand them over after the health check of ${receiver}, so that nothing tests the difference or rolls it back. Make the copies equal, and change them after the move.`,
         ]),
     ...(separated.length === 0
       ? []

@@ -1,11 +1,12 @@
 import type { SiteView } from "../../../shared/api/fleet.ts";
 import { identityOf, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
+import type { Harm } from "../../build/harms.ts";
 import { readHistory } from "../../git/bundle-history.ts";
 import type { Repository } from "../../git/repository.ts";
 import { findVersion } from "../../inspect/versions.ts";
 import { objectsByIdentity } from "../site-content.ts";
-import { type MoveGroup, nameObjects } from "./move-warnings.ts";
+import { type MoveGroup, nameObjects, unsafeMove } from "./move-warnings.ts";
 
 const LISTED_SITES = 20;
 
@@ -47,24 +48,23 @@ export async function findNeededCopies(
   return needed;
 }
 
-export function neededCopyWarnings(
+export function neededCopyHarms(giver: string, group: MoveGroup, { now }: NeededCopies): Harm[] {
+  if (now.length === 0) return [];
+  const { other, objects } = group;
+  const message = `${other} has not taken over ${nameObjects(objects)} at these sites, so they may delete the objects: ${listFirst(now, LISTED_SITES)}`;
+  return [
+    unsafeMove(group, message, `keep the copies in ${giver} until these sites run a version of ${other} that has them`),
+  ];
+}
+
+/** `skerry revert` says this again before it deletes anything. */
+export function laterRevertWarnings(
   giver: string,
   { other, objects }: MoveGroup,
-  { now, afterRevert }: NeededCopies,
+  { afterRevert }: NeededCopies,
 ): string[] {
-  const names = nameObjects(objects);
-  const ofSites = (ids: readonly string[], warning: (sites: string) => string) =>
-    ids.length === 0 ? [] : [warning(listFirst(ids, LISTED_SITES))];
+  if (afterRevert.length === 0) return [];
   return [
-    ...ofSites(
-      now,
-      (sites) =>
-        `${other} has not taken over ${names} at these sites, so they may delete the objects: ${sites}. Keep the copies in ${giver} until these sites run a version of ${other} that has them.`,
-    ),
-    ...ofSites(
-      afterRevert,
-      (sites) =>
-        `after this release, a revert of ${other} would delete ${names} at these sites, because their previous version lacks the objects: ${sites}. Keep the copies in ${giver} until ${other} has had another release, or do not revert it.`,
-    ),
+    `after this release, a revert of ${other} would delete ${nameObjects(objects)} at these sites, because their previous version lacks the objects: ${listFirst(afterRevert, LISTED_SITES)}. Keep the copies in ${giver} until ${other} has had another release, or do not revert it.`,
   ];
 }

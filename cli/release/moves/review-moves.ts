@@ -1,26 +1,23 @@
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { type LabelSelector, matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import { AppError } from "../../../shared/errors.ts";
 import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { warnOfSites } from "../../agents/old-agents.ts";
+import type { Harm } from "../../build/harms.ts";
 import { rolloutsOf, withoutPartialRemovals } from "../../checkout/rollout-files.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
-import { confirm } from "../../output/confirm.ts";
 import { readSiteRecords } from "../../sign/write-site-records.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 import { copyIn, findMoves, type Move, objectChanges } from "./find-moves.ts";
-import { groupMoves, type MoveGroup, moveWarnings, nameObjects } from "./move-warnings.ts";
-import { findNeededCopies, neededCopyWarnings } from "./needed-copies.ts";
+import { groupMoves, type MoveGroup, moveHarms, moveWarnings, nameObjects } from "./move-warnings.ts";
+import { findNeededCopies, laterRevertWarnings, neededCopyHarms } from "./needed-copies.ts";
 import { findOtherBundles, type OtherBundle } from "./other-bundles.ts";
 
 const LISTED_SITES = 10;
 
 export interface MoveReview {
   moves: readonly Move[];
-  /** This is true if sites may delete an object that a person seems to want in another bundle. */
-  mayLoseObjects: boolean;
 }
 
 export interface SharedVariables {
@@ -32,21 +29,21 @@ export interface SharedVariables {
   records: readonly SiteRecord[];
 }
 
-/** Returns warnings. The caller provides it, because secret values belong to a later module. */
-export type CompareValues = (signing: SigningContext, variables: SharedVariables) => Promise<string[]>;
+/** The caller provides this comparison, because secret values belong to a later module. */
+export type CompareValues = (signing: SigningContext, variables: SharedVariables) => Promise<Harm[]>;
 
-/** Finds the objects that move to or from the released bundle, and warns of what can go wrong. */
+/** Finds the objects that move to or from the released bundle, and what can go wrong. */
 export async function reviewMoves(
   signing: SigningContext,
   plan: ReleasePlan,
   compareValues?: CompareValues,
-): Promise<MoveReview> {
+): Promise<MoveReview & { harms: Harm[] }> {
   const { context, checkout } = signing;
   const { before, built } = plan;
   const changes = objectChanges(before, built);
   const { dropped, added, annotated } = changes;
   const concerned = [...dropped, ...added, ...annotated];
-  if (concerned.length === 0) return { moves: [], mayLoseObjects: false };
+  if (concerned.length === 0) return { moves: [], harms: [] };
   const found = await findOtherBundles(checkout.repository, plan, concerned, dropped.length + annotated.length > 0);
   // Bundles for different sites may well have objects of the same name.
   const sharedSites = await findSharedSites(signing, plan, found);
@@ -54,61 +51,42 @@ export async function reviewMoves(
     concerned.some((object) => movesToOf(object) === name || movesToOf(copyIn(next, object) ?? object) === plan.name);
   const others = found.filter((other) => sharedSites.get(other.name)?.size !== 0 || isNamed(other));
   const moves = findMoves(built, changes, others);
-  let mayLoseObjects = false;
+  const harms: Harm[] = [];
   for (const group of groupMoves(moves)) {
     const { stage, other } = group;
-    context.printNotes(
-      "warning",
-      moveWarnings(
-        group,
-        built,
-        others.find(({ name }) => name === other),
-      ),
-    );
+    const otherBundle = others.find(({ name }) => name === other);
+    context.printNotes("warning", moveWarnings(group, built, otherBundle));
+    harms.push(...moveHarms(group, built, otherBundle));
     if (stage === "gives" || stage === "receives") {
       const [giver, receiver] = stage === "gives" ? [plan.name, other] : [other, plan.name];
       const shared = sharedSites.get(other);
       const records = [...(shared?.values() ?? [])];
       const text = JSON.stringify(group.objects);
       const names = (built.manifest.secretVariables ?? []).filter((name) => text.includes(`\${${name}}`));
-      context.printNotes("warning", (await compareValues?.(signing, { giver, receiver, names, records })) ?? []);
-      if (stage === "receives") context.printNotes("warning", await removedSiteWarnings(signing, plan, group));
+      harms.push(...((await compareValues?.(signing, { giver, receiver, names, records })) ?? []));
+      if (stage === "receives") harms.push(...(await removedSiteHarms(signing, plan, group)));
     }
-    const isNeeded = stage === "handed-over" && (await warnOfNeededCopies(signing, plan, group));
-    mayLoseObjects ||= isNeeded || stage === "leaves" || stage === "arrives" || stage === "lost";
+    if (stage === "handed-over") harms.push(...(await neededCopies(signing, plan, group)));
   }
-  return { moves, mayLoseObjects };
+  return { moves, harms };
 }
 
-/** Asks a person in a terminal. A pipeline goes on, because the deletion may be intended. */
-export async function confirmMoves(
-  { context }: SigningContext,
-  { name, version }: ReleasePlan,
-  { mayLoseObjects }: MoveReview,
-): Promise<void> {
-  if (!mayLoseObjects || context.isInteractive !== true) return;
-  if (await confirm(context, `Sites may delete the objects in the warning above. Release ${name} ${version}?`)) return;
-  throw new AppError("usage", `${name} ${version} was not released`, {
-    fix: "follow the advice in the warning, and release again",
-  });
-}
-
-/** Returns true if a site needs the dropped copies now. */
-async function warnOfNeededCopies(
+/** Only the hub knows which sites still need the dropped copies. */
+async function neededCopies(
   { context, checkout }: SigningContext,
   plan: ReleasePlan,
   group: MoveGroup,
-): Promise<boolean> {
-  let isNeeded = false;
+): Promise<Harm[]> {
+  const harms: Harm[] = [];
   await warnOfSites(context, `that still need the copies in ${plan.name}`, async (sites) => {
     const updated = sites.filter(
       ({ labels }) => isSelected(plan.rollouts, labels) && isSelected(plan.built.manifest.scope, labels),
     );
     const needed = await findNeededCopies(checkout.repository, plan.name, group, updated);
-    isNeeded = needed.now.length > 0;
-    return neededCopyWarnings(plan.name, group, needed);
+    harms.push(...neededCopyHarms(plan.name, group, needed));
+    return laterRevertWarnings(plan.name, group, needed);
   });
-  return isNeeded;
+  return harms;
 }
 
 /** Returns, for each other bundle, the sites that can get both it and the released bundle. */
@@ -130,21 +108,23 @@ async function findSharedSites(
 }
 
 /** The receiver of a move knows nothing of a removal of the giver from some sites. */
-async function removedSiteWarnings(
+async function removedSiteHarms(
   { checkout }: SigningContext,
   plan: ReleasePlan,
   { other, objects }: MoveGroup,
-): Promise<string[]> {
+): Promise<Harm[]> {
   const rollouts = await rolloutsOf(checkout, other).catch(() => []);
   const serving = await withoutPartialRemovals(checkout, rollouts);
   const removals = rollouts.filter((each) => !serving.includes(each));
   const records = removals.length === 0 ? [] : await readSiteRecords(checkout.repository.folder);
-  return removals.flatMap(({ file, sites }) => {
+  return removals.flatMap(({ name, file, sites }): Harm[] => {
     const ids = records
       .filter((record) => gets(record, plan.name, [{ sites }], plan.built.manifest.scope, plan.rollouts))
       .map(({ id }) => id);
     if (ids.length === 0) return [];
-    return `${file} has removed ${other} from ${listFirst(ids, LISTED_SITES)}, but ${plan.name} would install these objects there again: ${nameObjects(objects)}. To prevent that, leave these sites out in the rollout files of ${plan.name}.`;
+    const message = `${file} has removed ${other} from ${listFirst(ids, LISTED_SITES)}, but ${plan.name} would install these objects there again: ${nameObjects(objects)}`;
+    const fix = `leave these sites out in the rollout files of ${plan.name}`;
+    return [{ kind: "unsafe-move", subject: name, message, fix }];
   });
 }
 

@@ -8,7 +8,7 @@ import { rollingHub } from "../../hub/http/hub.ts";
 import { serveApi } from "../../hub/http/serve.ts";
 import { memberOf, reportOf, withReport } from "../../hub/rollout/samples.ts";
 import { BUNDLE_YAML, SITE_YAML } from "../fleet-fixture.ts";
-import { ADA, ONE_SIGNER, preparedFleet, type ReleaseFleet } from "./release-fleet.ts";
+import { ADA, harmsIn, ONE_SIGNER, preparedFleet, type ReleaseFleet } from "./release-fleet.ts";
 
 const SPOOLER = "v1 ConfigMap shop/spooler";
 const MOVES = "annotations: { skerry.dev/moves-to: printer }";
@@ -28,41 +28,37 @@ function twoBundles(): Promise<ReleaseFleet> {
   });
 }
 
-async function release(fleet: ReleaseFleet, args: string[], { hub = "", answer = "" } = {}) {
-  const [out, err, questions]: [string[], string[], string[]] = [[], [], []];
+async function release(fleet: ReleaseFleet, args: string[], { hub = "" } = {}) {
+  const [out, err]: [string[], string[]] = [[], []];
   const code = await runSkerry([...args, ...ADA], {
     folder: fleet.folder,
     now: Date.parse("2026-11-21T08:00:00Z"),
     env: hub === "" ? {} : { SKERRY_HUB: hub },
     print: (line) => out.push(line),
     printError: (line) => err.push(line),
-    isInteractive: answer !== "",
-    readLine: async (question) => {
-      questions.push(question);
-      return answer;
-    },
   });
-  return { code, out, questions, warnings: err.filter((line) => line.startsWith("warning: ")).join("\n") };
+  const linesOf = (kind: string) => err.filter((line) => line.startsWith(`${kind}: `)).join("\n");
+  return { code, out, warnings: linesOf("warning"), refusals: linesOf("policy") };
 }
 
 const dropSpooler = (fleet: ReleaseFleet) => rmSync(join(fleet.folder, "bundles/pos/manifests/spooler.yaml"));
 
-test("an object that simply changes its bundle gets a warning with the steps, and a question", async () => {
+test("an object that simply changes its bundle is refused, with the steps of a safe move", async () => {
   const fleet = await twoBundles();
   await fleet.write("bundles/printer/manifests/spooler.yaml", map("spooler"));
   const shared = await release(fleet, ["release", "printer", "--dry-run"]);
   expect(shared.warnings).toContain(`the bundle pos has these objects too: ${SPOOLER}. Sites that run it refuse`);
   dropSpooler(fleet);
   const refs = fleet.refs();
-  const refused = await release(fleet, ["release", "--all"], { answer: "n" });
-  expect([refused.code === 0, refused.questions.length, fleet.refs()]).toEqual([false, 2, refs]);
-  expect(refused.warnings).toContain(
-    `leave the bundle pos and appear in printer: ${SPOOLER}. A site that updates pos first may delete them.`,
+  const refused = await release(fleet, ["release", "--all"]);
+  expect([refused.code, fleet.refs()]).toEqual([1, refs]);
+  expect(refused.refusals).toContain(
+    `leave the bundle pos and appear in printer: ${SPOOLER}. A site that updates pos first may delete them`,
   );
-  expect(refused.warnings).toContain("add the annotation `skerry.dev/moves-to: printer`");
-  const inPipeline = await release(fleet, ["release", "pos"]);
-  expect([inPipeline.code, inPipeline.questions]).toEqual([0, []]);
-  expect(inPipeline.out).toContain(`  - ${SPOOLER} (may be deleted before the bundle printer takes it over)`);
+  expect(refused.refusals).toContain("add the annotation `skerry.dev/moves-to: printer`");
+  const accepted = await release(fleet, ["release", "pos", "--accept", ...harmsIn(refused.refusals).slice(0, 1)]);
+  expect(accepted.code).toBe(0);
+  expect(accepted.out).toContain(`  - ${SPOOLER} (may be deleted before the bundle printer takes it over)`);
 });
 
 test("a move names different copies, and the sites that still need the giver's copy @long", async () => {
@@ -89,13 +85,13 @@ test("a move names different copies, and the sites that still need the giver's c
   );
   await fleet.write("bundles/printer/manifests/spooler.yaml", map("spooler", "", "2"));
   const careless = await release(fleet, ["release", "pos", "--dry-run"], { hub: url });
-  expect(careless.warnings).toContain(`these objects differ between pos and printer: ${SPOOLER}.`);
+  expect(careless.refusals).toContain(`these objects differ between pos and printer: ${SPOOLER}.`);
   expect(careless.warnings).toContain("in both pos and printer, but have it in only one");
 
   await fleet.write("bundles/printer/manifests/spooler.yaml", map("spooler", MOVES));
   show({ a: { digest: without } });
-  const both = await release(fleet, ["release", "--all"], { hub: url, answer: "n" });
-  expect([both.code, both.warnings, both.questions]).toEqual([0, "", []]);
+  const both = await release(fleet, ["release", "--all"], { hub: url });
+  expect([both.code, both.warnings]).toEqual([0, ""]);
   expect(both.out).toContain(`  ~ ${SPOOLER} (moves to the bundle printer)`);
   expect(both.out).toContain(`  + ${SPOOLER} (moves here from the bundle pos)`);
   expect([fleet.newest("pos").minAgent, fleet.newest("printer").minAgent]).toEqual([undefined, undefined]);
@@ -103,12 +99,12 @@ test("a move names different copies, and the sites that still need the giver's c
   dropSpooler(fleet);
   const digest = newest("printer");
   show({ a: { digest, previous: without }, b: { digest: without }, c: { digest, state: "verifying" } });
-  const early = await release(fleet, ["release", "pos"], { hub: url, answer: "n" });
-  expect([early.code === 0, early.questions.length]).toEqual([false, 1]);
-  expect(early.warnings).toContain("so they may delete the objects: b, c.");
+  const early = await release(fleet, ["release", "pos"], { hub: url });
+  expect(early.code).toBe(1);
+  expect(early.refusals).toContain("so they may delete the objects: b, c (");
   expect(early.warnings).toMatch(/a revert of printer would delete .*: a\./);
   show({ a: { digest } });
-  const last = await release(fleet, ["release", "pos"], { hub: url, answer: "n" });
+  const last = await release(fleet, ["release", "pos"], { hub: url });
   expect([last.code, last.warnings]).toEqual([0, ""]);
   expect(last.out).toContain(`  - ${SPOOLER} (stays with the bundle printer)`);
 });
@@ -143,7 +139,7 @@ test("`movesTo` moves a whole bundle to a new one, and the diff of a removal mar
   expect((await marks()).filter((line) => line.endsWith("(stays with the bundle labels)"))).toHaveLength(3);
 });
 
-test("a rename warns of an unfinished move, and of sites from which the old bundle was removed @long", async () => {
+test("a rename warns of an unfinished move, and is refused for sites from which the old bundle was removed @long", async () => {
   const fleet = await twoBundles();
   await fleet.write("bundles/pos/manifests/spooler.yaml", map("spooler", MOVES));
   const source = fleet.read("bundles/pos/bundle.yaml");
@@ -159,7 +155,7 @@ test("a rename warns of an unfinished move, and of sites from which the old bund
   await fleet.write("bundles/pay/bundle.yaml", `${source.replace("name: pos", "name: pay")}movesTo: pay\n`);
   await fleet.write("bundles/pay/manifests/spooler.yaml", map("spooler"));
   await fleet.ok("bundle", "add", "pay", ...ADA);
-  expect((await release(fleet, ["release", "pay", "--dry-run"])).warnings).toContain(
-    `rollouts/pos-remove-ring-lab.yaml has removed pos from a, b, c, but pay would install these objects there again: ${SPOOLER}.`,
+  expect((await release(fleet, ["release", "pay", "--dry-run"])).refusals).toContain(
+    `rollouts/pos-remove-ring-lab.yaml has removed pos from a, b, c, but pay would install these objects there again: ${SPOOLER} (`,
   );
 });

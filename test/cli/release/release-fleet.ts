@@ -99,3 +99,13 @@ kind: ConfigMap
 metadata: { name: screen, namespace: signage }
 data: { text: hello }
 `;
+
+/** Returns the names that the refusals in a command's output offer to accept. */
+export function harmsIn(output: string | readonly string[]): string[] {
+  return [
+    ...[output]
+      .flat()
+      .join("\n")
+      .matchAll(/`--accept (\S+)`/g),
+  ].map(([, name = ""]) => name);
+}

@@ -41,11 +41,11 @@ test("--same-as gives both bundles one value at each site, also at a shop that o
   expect(await ada.refused([...COPY, "--same-as", "printer", ...ADA])).toContain("printer/DB_PASSWORD has no value");
 });
 
-test("the release warns of values that differ now, or at shops that open later @long", async () => {
+test("the release is refused for values that differ now, or at shops that open later @long", async () => {
   const { fleet, ada } = await renaming();
   await ada.ok([...COPY, "--random", ...ADA]);
-  expect(await ada.ok(RELEASE)).toContain("DB_PASSWORD differs between pos and till at s-1, s-2, s-3.");
+  expect(await ada.refused(RELEASE)).toContain("DB_PASSWORD differs between pos and till at s-1, s-2, s-3.");
   await fleet.write("../values.csv", (await ada.run(["secret", "get", "pos", "DB_PASSWORD"])).out);
   await ada.ok([...COPY, "--from", "../values.csv", ...ADA]);
-  expect(await ada.ok(RELEASE)).toMatch(/at sites that open later\..*secret set till DB_PASSWORD --same-as pos/);
+  expect(await ada.refused(RELEASE)).toMatch(/at sites that open later\..*secret set till DB_PASSWORD --same-as pos/);
 });

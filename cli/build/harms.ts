@@ -1,0 +1,74 @@
+/**
+ * Skerry refuses a version that it expects to do harm, until a person accepts that harm by its name
+ * under `accept` in bundle.yaml. This is the only way to overrule a refusal.
+ */
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { stringifySorted } from "../../shared/documents/canonical-json.ts";
+import { AppError } from "../../shared/errors.ts";
+import type { Json } from "../../shared/kubernetes/kube-object.ts";
+import type { CliContext } from "../context.ts";
+import { combineErrors } from "./error-list.ts";
+
+/** The manual has a row for each kind. */
+export const HARM_KINDS = ["unsafe-move"] as const;
+
+export const HARM_NAME: RegExp = /^[a-z][a-z0-9-]*:[\w.+/:-]+$/;
+
+export interface Harm {
+  kind: (typeof HARM_KINDS)[number];
+  /** Says what the harm concerns, such as a version or an object. */
+  subject: string;
+  /**
+   * If the subject can suffer such a harm again, this tells the two cases apart, so that a name
+   * which stays in bundle.yaml excuses no later one. It must be the same in each run of a command.
+   */
+  details?: Json;
+  /** Says what would happen at the sites. */
+  message: string;
+  /** Says how to avoid the harm. */
+  fix: string;
+  where?: string | undefined;
+}
+
+/** Says which harms the owners of a bundle's folder have accepted, and in which file. */
+export interface Acceptance {
+  file: string;
+  names: readonly string[];
+}
+
+/** Returns a name such as `reverted:1.4.3`, which needs no quotes in a shell or in YAML. */
+export function nameOfHarm({ kind, subject, details }: Harm): string {
+  const parts = [kind, subject.replaceAll(/[^\w.+/-]+/g, "-")];
+  if (details !== undefined) parts.push(sha256Hex(stringifySorted(details)).slice(0, 6));
+  return parts.join(":");
+}
+
+/** Returns the harms that nobody has accepted, each name once. */
+export function unaccepted(harms: readonly Harm[], { names }: Acceptance): Harm[] {
+  const byName = Map.groupBy(harms, nameOfHarm);
+  return [...byName].flatMap(([name, same]) => (names.includes(name) ? [] : same.slice(0, 1)));
+}
+
+/** Throws `policy` for each harm that nobody has accepted. */
+export function refuseHarms(harms: readonly Harm[], acceptance: Acceptance): void {
+  const errors = unaccepted(harms, acceptance).map((harm) => {
+    const overrule = `If you accept this, release with \`--accept ${nameOfHarm(harm)}\`, or add that name to \`accept\` in bundle.yaml`;
+    return new AppError("policy", harm.message, {
+      where: harm.where ?? acceptance.file,
+      fix: `${harm.fix}. ${overrule}`,
+    });
+  });
+  if (errors.length > 0) throw combineErrors(errors);
+}
+
+/** No refusal may stop a revert, so its harms are only warnings. */
+export function warnOfHarms(
+  { printNotes }: Pick<CliContext, "printNotes">,
+  harms: readonly Harm[],
+  acceptance: Acceptance,
+): void {
+  printNotes(
+    "warning",
+    unaccepted(harms, acceptance).map(({ where, message }) => (where === undefined ? message : `${where}: ${message}`)),
+  );
+}
