@@ -54,7 +54,7 @@ const lean: Plugin = {
 
 const servers = {
   ...(only !== "hub" && { "skerry-agent": "agent/start.ts" }),
-  ...(only !== "agent" && { "skerry-hub": "hub/main.ts" }),
+  ...(only !== "agent" && { "skerry-hub": "hub/start.ts" }),
 };
 const cli = only === undefined ? { skerry: "cli/main.ts" } : {};
 

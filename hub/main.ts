@@ -1,4 +1,3 @@
-import "../shared/process/require-node.ts";
 import { fileURLToPath } from "node:url";
 import { noJournal } from "../shared/ports.ts";
 import { runDaemon } from "../shared/process/daemon.ts";
@@ -22,7 +21,7 @@ import { sqliteStore } from "./store/sqlite.ts";
 
 const builtFile = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 
-if (import.meta.main) {
+export async function main(): Promise<void> {
   await runDaemon({
     name: "skerry-hub",
     description: "rolls out signed versions to a fleet of sites",

@@ -30,6 +30,7 @@ documents:
   - join-file.ts
   - label-selector.ts
   - network-settings.ts
+  - parse-duration.ts
   - parse-selector.ts
   - rollout-authorization.ts
   - rollout.ts

@@ -1,9 +1,10 @@
 import type { Command } from "commander";
+import { parseDuration } from "../../shared/documents/parse-duration.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { AgentConfig } from "../config.ts";
 import { holdFiles, readHoldRequests, releaseHold, writeHoldRequest } from "../hold/hold-files.ts";
 import { sendApproval } from "../status/client.ts";
-import { configOption, parseDuration } from "./options.ts";
+import { configOption } from "./options.ts";
 
 type ReadConfig = (file: string) => AgentConfig;
 

@@ -3,6 +3,7 @@ import { dirname, resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { dump } from "js-yaml";
 import { describeSettings } from "../../shared/documents/network-settings.ts";
+import { parseDuration } from "../../shared/documents/parse-duration.ts";
 import { AGENT_RIGHTS, type AgentRights } from "../../shared/documents/root.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
@@ -48,7 +49,6 @@ import type { Kube } from "../kube/kube.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
 import { rbacFor, rbacToFollow } from "../rights/rbac-rules.ts";
 import { findKubeconfig, withCluster } from "./open-cluster.ts";
-import { parseDuration } from "./options.ts";
 import { writeVisit } from "./write-visit.ts";
 
 interface Options extends SourceOptions, NetworkOptions {

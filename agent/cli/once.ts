@@ -1,10 +1,11 @@
 import { type Command, Option } from "commander";
+import { parseDuration } from "../../shared/documents/parse-duration.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import type { AgentConfig } from "../config.ts";
 import { fetchStatus, requestPull } from "../status/client.ts";
 import { hasFailed, isAtRest, isCurrentWithHub, type Status } from "../status/status.ts";
 import { statusText } from "../status/text.ts";
-import { configOption, parseDuration } from "./options.ts";
+import { configOption } from "./options.ts";
 
 interface Options extends OutputOption {
   config: string;

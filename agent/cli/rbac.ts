@@ -1,10 +1,10 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
 import { ROOT_MAX_BYTES, type RootDocument, rootDocument } from "../../shared/documents/root.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
+import { readLimitedFile } from "../../shared/files/file-size.ts";
 import type { Json, KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { AgentConfig } from "../config.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
@@ -57,8 +57,9 @@ function newestRoot({ dataDir }: AgentConfig): [Uint8Array, string] {
 
 function readRoot(file: string): [Uint8Array, string] {
   try {
-    return [readFileSync(file), file];
+    return [readLimitedFile(file), file];
   } catch (cause) {
+    if (cause instanceof AppError) throw cause;
     throw new AppError("config", "cannot read the root document", { where: file, cause });
   }
 }

@@ -1,7 +1,8 @@
 import { type Command, InvalidArgumentError } from "commander";
+import { parseDuration } from "../../shared/documents/parse-duration.ts";
 import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { writeLocalRequest } from "../operations/operation-files.ts";
-import { configOption, parseDuration } from "./options.ts";
+import { configOption } from "./options.ts";
 
 type DataDirOf = (config: string) => string;
 

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { Command, Option } from "commander";
+import { parseDuration } from "../../shared/documents/parse-duration.ts";
 import { dnsLabel, version as versionSchema } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
@@ -22,7 +23,7 @@ import { withWarningsLast } from "../release/warnings-last.ts";
 import { differentValues } from "../secrets/different-values.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { collect, withHubAddress, withMessageOption } from "./options.ts";
-import { findRun, IN_PROGRESS, parseDuration, watchRollout } from "./rollout/status.ts";
+import { findRun, IN_PROGRESS, watchRollout } from "./rollout/status.ts";
 
 export interface WatchOptions extends HubOptions {
   watch?: true;

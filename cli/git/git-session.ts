@@ -36,10 +36,7 @@ export async function readObjects(
     const own = new ObjectReader(folder, options);
     return own.read(names).finally(() => own.close());
   }
-  const known = session.readers.get(folder);
-  const reader = known?.isRunning ? known : new ObjectReader(folder);
-  session.readers.set(folder, reader);
-  return reader.read(names);
+  return session.readers.getOrInsertComputed(folder, () => new ObjectReader(folder)).read(names);
 }
 
 /** Calls `ask` once per command. The question must name all that the answer depends on. */

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
-import { requireFileSize } from "../../shared/files/file-size.ts";
+import { withDetails } from "../error-details.ts";
 import { forgetAnswers, readObjects, remembered } from "./git-session.ts";
 import type { StoredObject } from "./object-reader.ts";
 import { type GitOptions, gitText, gitTextOrNull, nullIfGitFailed, runGit, withoutCredentials } from "./run-git.ts";
@@ -199,7 +199,11 @@ export async function readFiles(
   const blobs = await findBlobs(
     folder,
     files.map(({ oid }) => oid),
-  );
+  ).catch((error: unknown) => {
+    // The reader knows a file that is too large only by its id.
+    const file = files.find(({ oid }) => error instanceof AppError && error.where === oid);
+    throw file === undefined ? error : withDetails(error as AppError, { where: file.path });
+  });
   return files.map(({ path, oid }, index) => {
     const bytes = blobs[index] ?? null;
     if (bytes === null) throw new AppError("storage", `Git has no object ${oid}`, { where: folder });
@@ -212,12 +216,7 @@ export async function readTexts(
   folder: string,
   files: readonly CommittedFile[],
 ): Promise<{ path: string; text: string }[]> {
-  return (await readFiles(folder, files)).map(({ path, bytes }) => ({ path, text: boundedText(bytes, path) }));
-}
-
-function boundedText(bytes: Buffer, path: string): string {
-  requireFileSize(bytes.length, path);
-  return decodeText(bytes, path);
+  return (await readFiles(folder, files)).map(({ path, bytes }) => ({ path, text: decodeText(bytes, path) }));
 }
 
 /**
@@ -226,7 +225,7 @@ function boundedText(bytes: Buffer, path: string): string {
  */
 export async function readCommittedText({ folder, treeish }: BundleFolder, path: string): Promise<string | null> {
   const [bytes = null] = await findBlobs(folder, [`${treeish}:${path}`]);
-  return bytes === null ? null : boundedText(bytes, path);
+  return bytes === null ? null : decodeText(bytes, path);
 }
 
 export function missingPath(path: string, where: string): AppError {

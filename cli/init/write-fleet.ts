@@ -7,7 +7,6 @@ import { ROOT_NAMESPACE } from "../../shared/documents/root.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { certificatesIn } from "../../shared/http/pinned-certificate.ts";
 import type { Journal } from "../../shared/ports.ts";
-import { selfSigned } from "../../shared/tls/certificate.ts";
 import { bundleSource } from "../build/bundle-source.ts";
 import { LINE_ENDING_RULE } from "../build/checks/work-tree.ts";
 import type { CliContext } from "../context.ts";
@@ -116,6 +115,8 @@ export async function keepHubIdentity(
   setup: FleetSetup,
 ): Promise<HubIdentity> {
   const assignKey = await keepKey(join(folder, "assign"), "hub", journal);
+  // The library for certificates is large, so only this command loads it.
+  const { selfSigned } = await import("../../shared/tls/certificate.ts");
   const tls = await keep(join(folder, "tls.pem"), journal, () => {
     const { key, cert } = selfSigned([setup.hub.host], now);
     return key + cert;

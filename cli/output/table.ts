@@ -1,4 +1,5 @@
 import { styleText } from "node:util";
+import displayWidth from "fast-string-width";
 import { plainText } from "../../shared/plain-text.ts";
 
 /** Describes the terminal that standard output is connected to. */
@@ -57,7 +58,7 @@ export function formatTableWithNotes(rows: readonly (readonly Cell[])[], termina
 /** Formats names with their texts. In a terminal, long texts continue below their first line. */
 export function formatDetails(rows: readonly (readonly Cell[])[], terminal?: Terminal): string[] {
   const names = rows.map(([name = ""]) => plainText(textOf(name)));
-  const indent = Math.max(0, ...names.map(displayWidth)) + GAP;
+  const indent = Math.max(0, ...names.map((name) => displayWidth(name))) + GAP;
   const availableWidth = Math.max(MIN_WIDTH, (terminal?.columns ?? Number.POSITIVE_INFINITY) - indent);
   return rows.flatMap(([name, value = ""], row) =>
     wrap(plainText(textOf(value)), availableWidth).map((line, index) => {
@@ -75,24 +76,6 @@ export function formatParagraph(prefix: string, cell: Cell, terminal?: Terminal)
   return wrap(plainText(textOf(cell)), availableWidth).map((line, index) =>
     colour(`${index === 0 ? prefix : indent}${line}`, cell, terminal),
   );
-}
-
-/**
- * Returns the width of a text in terminal columns. An ideograph or an emoji takes two columns, and
- * a combining accent takes none.
- */
-export function displayWidth(text: string): number {
-  // Plain ASCII is the most common case, so it has a fast path.
-  if (/^[\x20-\x7e]*$/.test(text)) return text.length;
-  return [...text].reduce((sum, char) => {
-    if (/[\p{M}\u200b-\u200d]/u.test(char)) return sum;
-    return (
-      sum +
-      (/[\p{Emoji_Presentation}\p{Ideographic}\u1100-\u115f\u3000-\u30ff\uac00-\ud7a3\uff01-\uff60]/u.test(char)
-        ? 2
-        : 1)
-    );
-  }, 0);
 }
 
 function fit(natural: readonly number[], columns: number): number[] {

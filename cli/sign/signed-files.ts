@@ -4,6 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
+import { readLimitedFile } from "../../shared/files/file-size.ts";
 import { listFolder, nullIfMissing } from "../../shared/files/list-folder.ts";
 import { unfinishedPath } from "../../shared/files/unfinished-path.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
@@ -42,10 +43,10 @@ function namesLike(name: string, names: readonly string[]): string[] {
   return index.get(stemOf(name)) ?? [];
 }
 
-/** Returns null if the file does not exist. */
+/** Returns null if the file does not exist. Throws `too-large` for a file above the limit. */
 export async function readBytesOrNull(file: string): Promise<Buffer | null> {
   try {
-    return readFileSync(file);
+    return readLimitedFile(file);
   } catch (cause) {
     return nullIfMissing(cause as NodeJS.ErrnoException);
   }

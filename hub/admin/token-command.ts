@@ -2,8 +2,9 @@ import { randomBytes } from "node:crypto";
 import { Command } from "commander";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { formatSelector } from "../../shared/documents/format-selector.ts";
+import { parseDuration } from "../../shared/documents/parse-duration.ts";
 import { parseSelector } from "../../shared/documents/parse-selector.ts";
-import { bundlePattern, dnsLabel, duration, durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { bundlePattern, dnsLabel, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { describeLimits } from "../../shared/grants/grant.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
@@ -125,12 +126,6 @@ async function withStore<T>(opening: Store | Promise<Store>, work: (store: Store
   } finally {
     await store.close();
   }
-}
-
-function parseDuration(text: string): number {
-  const ms = duration.safeParse(text).success ? durationMs(text) : 0;
-  if (ms > 0) return ms;
-  throw new AppError("usage", `--for ${text} is not valid`, { fix: "use a duration such as 12h or 90d" });
 }
 
 function parseName(text: string): string {

@@ -126,7 +126,7 @@ export function serverCertificate(
   { names: hosts, certFile, keyFile }: NonNullable<HubConfig["tls"]>,
   dataDir: string,
   { clock, log }: HubEnvironment,
-): ServerCertificate {
+): Promise<ServerCertificate> {
   const files = certFile === undefined || keyFile === undefined ? {} : { files: { certFile, keyFile } };
-  return new ServerCertificate({ ...files, dataDir, hosts, clock, log });
+  return ServerCertificate.open({ ...files, dataDir, hosts, clock, log });
 }

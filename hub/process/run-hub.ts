@@ -209,7 +209,7 @@ export async function runHub(
       passwords: state.passwords,
       hubUrls: () => state.rootsForSites.flatMap(({ root }) => root.document.hubs.map(({ url }) => url)),
     });
-    const certificate = tls && serverCertificate(tls, config.dataDir, environment);
+    const certificate = tls && (await serverCertificate(tls, config.dataDir, environment));
     if (certificate !== undefined) cleanups.push(async () => certificate.close());
     const health = hubHealth(config, { store, certificate, clock });
     const isLeading = () => leaderLease.isValid();

@@ -1,11 +1,12 @@
 import { X509Certificate } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext, type Server } from "node:tls";
 import { AppError, formatError } from "../../shared/errors.ts";
+import { readLimitedFile } from "../../shared/files/file-size.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
-import { type KeyAndCertificate, selfSigned } from "../../shared/tls/certificate.ts";
+import type { KeyAndCertificate } from "../../shared/tls/certificate.ts";
 
 interface CertificateFiles {
   certFile: string;
@@ -40,9 +41,13 @@ export class ServerCertificate {
   #stopTimer = (): void => {};
 
   /** Throws `config` unless the files hold a matching key and certificate. */
-  constructor(options: CertificateOptions) {
+  static async open(options: CertificateOptions): Promise<ServerCertificate> {
+    return new ServerCertificate(options, options.files ?? (await ownFiles(options)));
+  }
+
+  private constructor(options: CertificateOptions, files: CertificateFiles) {
     this.#options = options;
-    this.#files = options.files ?? ownFiles(options);
+    this.#files = files;
     this.current = readPair(this.#files);
     this.facts = factsOf(this.current);
     this.#readLater();
@@ -85,9 +90,11 @@ function factsOf({ cert }: KeyAndCertificate): ServerCertificate["facts"] {
 }
 
 /** The key and the certificate share one file, so that they can never get out of step. */
-function ownFiles({ dataDir, hosts, clock, log }: CertificateOptions): CertificateFiles {
+async function ownFiles({ dataDir, hosts, clock, log }: CertificateOptions): Promise<CertificateFiles> {
   const file = join(dataDir, OWN_CERTIFICATE);
   if (!existsSync(file)) {
+    // The library for certificates takes 3 MB of memory, and only the first start needs it.
+    const { selfSigned } = await import("../../shared/tls/certificate.ts");
     const { key, cert } = selfSigned(hosts, clock.now());
     writeDurably(file, key + cert);
     log.info({ file }, "created a certificate: sites can connect when the root pins it (`hubs[].ca`)");
@@ -98,7 +105,7 @@ function ownFiles({ dataDir, hosts, clock, log }: CertificateOptions): Certifica
 /** Throws `config` unless the files hold a matching key and certificate. */
 export function readPair({ certFile, keyFile }: CertificateFiles): KeyAndCertificate {
   try {
-    const pair = { cert: readFileSync(certFile, "utf8"), key: readFileSync(keyFile, "utf8") };
+    const pair = { cert: readLimitedFile(certFile).toString(), key: readLimitedFile(keyFile).toString() };
     createSecureContext(pair);
     return pair;
   } catch (cause) {

@@ -1,6 +1,6 @@
 /** This file says which releases of `skerry` and of the hub work together. */
 
-import { compareSemver, parseSemver, type Semver } from "../semver.ts";
+import { parseSemver } from "../semver.ts";
 
 /** Each answer of the API has the hub's version in this header. */
 export const VERSION_HEADER = "skerry-version";
@@ -12,9 +12,6 @@ export const OLDEST_SKERRY = "0.13.0";
 export function isOlderRelease(version: string, than: string): boolean {
   const own = parseSemver(version);
   const other = parseSemver(than);
-  return own !== null && other !== null && compareSemver(withoutPatch(own), withoutPatch(other)) < 0;
-}
-
-function withoutPatch({ release: [major, minor] }: Semver): Semver {
-  return { release: [major, minor, "0"], prerelease: [] };
+  if (own === null || other === null) return false;
+  return own.major === other.major ? own.minor < other.minor : own.major < other.major;
 }

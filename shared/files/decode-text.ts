@@ -1,3 +1,4 @@
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 import { AppError } from "../errors.ts";
 
 /**
@@ -7,36 +8,25 @@ import { AppError } from "../errors.ts";
  * that is signed later.
  */
 export function decodeText(bytes: Uint8Array, file: string): string {
-  const encoding =
-    bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : bytes[0] === 0xfe && bytes[1] === 0xff ? "utf-16be" : "utf-8";
-  const text = tryDecode(bytes, encoding);
-  if (text !== null && !text.includes("\0")) return text.replaceAll("\r\n", "\n");
-  const line = encoding === "utf-8" ? lineOfInvalidText(bytes) : null;
-  throw new AppError("malformed", "the file is not UTF-8", {
-    where: line === null ? file : `${file}:${line}`,
-    fix: "save it in the encoding UTF-8",
-  });
-}
-
-function tryDecode(bytes: Uint8Array, encoding: string): string | null {
+  let text: string;
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    return null;
+    text = decoderFor(bytes, { fatal: true }).decode(bytes);
+  } catch (cause) {
+    throw notUtf8(bytes, file, cause);
   }
+  // UTF-16 without its mark is often valid UTF-8, but full of NUL characters.
+  if (text.includes("\0")) throw notUtf8(bytes, file);
+  return text.replaceAll("\r\n", "\n");
 }
 
-/**
- * In UTF-8, the byte of a line end is never part of another character, so each line can be decoded
- * alone.
- */
-function lineOfInvalidText(bytes: Uint8Array): number {
-  let line = 1;
-  for (let start = 0; start < bytes.length; line += 1) {
-    const end = bytes.indexOf(0x0a, start) + 1 || bytes.length;
-    const text = tryDecode(bytes.subarray(start, end), "utf-8");
-    if (text === null || text.includes("\0")) break;
-    start = end;
-  }
-  return line;
+/** Returns a decoder for UTF-8, unless the bytes begin with the byte order mark of UTF-16. */
+export function decoderFor(bytes: Uint8Array, options?: { fatal: boolean }): TextDecoder {
+  return new TextDecoder(getBOMEncoding(bytes) ?? "utf-8", options);
+}
+
+function notUtf8(bytes: Uint8Array, file: string, cause?: unknown): AppError {
+  const text = decoderFor(bytes).decode(bytes);
+  const line = text.slice(0, text.search(/[\uFFFD\0]/)).split("\n").length;
+  const fix = "save it in the encoding UTF-8";
+  return new AppError("malformed", "the file is not UTF-8", { where: `${file}:${line}`, fix, cause });
 }

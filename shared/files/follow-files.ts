@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readLimitedFile } from "./file-size.ts";
 
 /**
  * A password, token or certificate. It is either a fixed text, or a function that returns the
@@ -44,7 +44,7 @@ export function followFile(textFile: string, read: (file: string) => string): ()
 
 function contentOf(files: readonly string[]): string | null {
   try {
-    return files.map((file) => readFileSync(file, "base64")).join();
+    return files.map((file) => readLimitedFile(file).toString("base64")).join();
   } catch {
     return null;
   }

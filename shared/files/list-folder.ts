@@ -8,5 +8,6 @@ export async function listFolder(folder: string): Promise<string[]> {
 
 export function nullIfMissing(cause: NodeJS.ErrnoException): null {
   if (cause.code === "ENOENT" || cause.code === "ENOTDIR") return null;
+  if (cause instanceof AppError) throw cause;
   throw new AppError("storage", cause.message, { cause });
 }

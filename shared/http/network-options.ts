@@ -1,10 +1,11 @@
 /** `network set`, `join create` and `install` take network settings with these options. */
+
 import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { unescape } from "node:querystring";
 import type { Command } from "commander";
 import { type NetworkSettings, NONE, SETTING_NAMES, settingProblem } from "../documents/network-settings.ts";
 import { AppError, messageOf } from "../errors.ts";
+import { readLimitedFile } from "../files/file-size.ts";
 import { parseProxy } from "./proxy.ts";
 
 export interface NetworkOptions {
@@ -63,7 +64,7 @@ async function withPassword({ protocol, username, host }: URL, input: Input): Pr
 /** Takes only the certificates, because a proxy's PEM file often has the private key too. */
 function readCertificates(file: string): string {
   try {
-    const bytes = readFileSync(file);
+    const bytes = readLimitedFile(file);
     const blocks = bytes.toString().match(/-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gs) ?? [bytes];
     return blocks.map((block) => new X509Certificate(block).toString()).join("");
   } catch (cause) {

@@ -1,13 +1,14 @@
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { AppError } from "../errors.ts";
+import { readLimitedStream } from "../files/file-size.ts";
 
 /** A paste arrives in parts. Whatever is not read here goes to the shell and into its history. */
 const QUIET_MS = 300;
 
 /** Reads a secret from a prompt, or all of the standard input if that is not a terminal. */
 export async function readHidden(question: string): Promise<Buffer> {
-  if (!process.stdin.isTTY) return Buffer.concat(await process.stdin.toArray());
+  if (!process.stdin.isTTY) return readLimitedStream(process.stdin, "standard input");
   const line = readHiddenLine(process.stdin, () => process.stderr.write(question));
   return Buffer.from(await line.finally(() => process.stderr.write("\n")));
 }

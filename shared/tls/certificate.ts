@@ -1,6 +1,8 @@
 /** Creates X.509 certificates (RFC 5280), which Node can read but not create. */
-import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, sign } from "node:crypto";
+import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import { AsnConvert, OctetString } from "@peculiar/asn1-schema";
+import * as x509 from "@peculiar/asn1-x509";
 
 /** Both fields are PEM. */
 export interface KeyAndCertificate {
@@ -21,11 +23,8 @@ export interface CertificateContent {
 /** Sites pin the key, so a long lifetime does not make them less safe. */
 const LIFETIME_YEARS = 30;
 
-/** These are object identifiers in DER, without their tag and length. */
-const ECDSA_WITH_SHA256 = "2a8648ce3d040302";
-const COMMON_NAME = "550403";
-const ALTERNATIVE_NAMES = "551d11";
-const BASIC_CONSTRAINTS = "551d13";
+const ECDSA_WITH_SHA256 = "1.2.840.10045.4.3.2";
+const COMMON_NAME = "2.5.4.3";
 
 /** Generates a key and a self-signed certificate for it. */
 export function selfSigned(hosts: readonly [string, ...string[]], now: number): KeyAndCertificate {
@@ -39,73 +38,47 @@ export function selfSigned(hosts: readonly [string, ...string[]], now: number): 
 /** Returns a certificate for `key`, signed with `issuerKey`. Both must be EC keys. */
 export function certificate(content: CertificateContent, key: KeyObject, issuerKey: KeyObject): string {
   const { subject, issuer, hosts, isAuthority, from, until } = content;
-  const algorithm = sequence(identifier(ECDSA_WITH_SHA256));
-  const extensions = [
-    extension(BASIC_CONSTRAINTS, sequence(...(isAuthority ? [der(0x01, Buffer.of(0xff))] : []))),
-    ...(hosts.length === 0 ? [] : [extension(ALTERNATIVE_NAMES, sequence(...hosts.map(alternativeName)))]),
-  ];
-  const signed = sequence(
-    der(0xa0, integer(Buffer.of(2))),
+  const extensions = [extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: isAuthority }))];
+  if (hosts.length > 0)
+    extensions.push(extension(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(hosts.map(alternativeName))));
+  const publicKey = createPublicKey(key).export({ type: "spki", format: "der" });
+  const signatureAlgorithm = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
+  const tbsCertificate = new x509.TBSCertificate({
+    version: x509.Version.v3,
     // A serial number must be positive, and its first byte must not be zero.
-    integer(Buffer.concat([Buffer.of(0x40), randomBytes(15)])),
-    algorithm,
-    commonName(issuer),
-    sequence(time(from), time(until)),
-    commonName(subject),
-    createPublicKey(key).export({ type: "spki", format: "der" }),
-    der(0xa3, sequence(...extensions)),
-  );
-  const signature = der(0x03, Buffer.of(0), sign("sha256", signed, issuerKey));
-  const lines = sequence(signed, algorithm, signature).toString("base64").replaceAll(/.{64}/g, "$&\n");
-  return `-----BEGIN CERTIFICATE-----\n${lines.trimEnd()}\n-----END CERTIFICATE-----\n`;
+    serialNumber: Uint8Array.of(0x40, ...randomBytes(15)).buffer,
+    signature: signatureAlgorithm,
+    issuer: commonName(issuer),
+    validity: new x509.Validity({ notBefore: wholeSeconds(from), notAfter: wholeSeconds(until) }),
+    subject: commonName(subject),
+    subjectPublicKeyInfo: AsnConvert.parse(publicKey, x509.SubjectPublicKeyInfo),
+    extensions: new x509.Extensions(extensions),
+  });
+  const signature = sign("sha256", Buffer.from(AsnConvert.serialize(tbsCertificate)), issuerKey);
+  const signatureValue = Uint8Array.from(signature).buffer;
+  const signed = AsnConvert.serialize(new x509.Certificate({ tbsCertificate, signatureAlgorithm, signatureValue }));
+  return new X509Certificate(Buffer.from(signed)).toString();
 }
 
 export function privateKeyPem(key: KeyObject): string {
   return String(key.export({ type: "pkcs8", format: "pem" }));
 }
 
-function commonName(name: string): Buffer {
-  return sequence(der(0x31, sequence(identifier(COMMON_NAME), der(0x0c, Buffer.from(name.slice(0, 64))))));
+function commonName(name: string): x509.Name {
+  const value = new x509.AttributeValue({ utf8String: name.slice(0, 64) });
+  const attribute = new x509.AttributeTypeAndValue({ type: COMMON_NAME, value });
+  return new x509.Name([new x509.RelativeDistinguishedName([attribute])]);
 }
 
-function alternativeName(host: string): Buffer {
-  return isIP(host) === 0 ? der(0x82, Buffer.from(host)) : der(0x87, addressBytes(host));
+function alternativeName(host: string): x509.GeneralName {
+  return new x509.GeneralName(isIP(host) === 0 ? { dNSName: host } : { iPAddress: host });
 }
 
-function addressBytes(address: string): Buffer {
-  if (isIP(address) === 4) return Buffer.from(address.split(".").map(Number));
-  const [head = [], tail = []] = address.split("::").map((part) => part.split(":").filter((group) => group !== ""));
-  const zeros = Array.from({ length: 8 - head.length - tail.length }, () => "0");
-  return Buffer.from([...head, ...zeros, ...tail].map((group) => group.padStart(4, "0")).join(""), "hex");
+function extension(extnID: string, value: object): x509.Extension {
+  return new x509.Extension({ extnID, extnValue: new OctetString(AsnConvert.serialize(value)) });
 }
 
-function extension(id: string, value: Uint8Array): Buffer {
-  return sequence(identifier(id), der(0x04, value));
-}
-
-/** X.509 writes the year with two digits until 2049, and with four digits after that. */
-function time(date: Date): Buffer {
-  const digits = `${date.toISOString().slice(0, 19).replaceAll(/[-T:]/g, "")}Z`;
-  return date.getUTCFullYear() < 2050 ? der(0x17, Buffer.from(digits.slice(2))) : der(0x18, Buffer.from(digits));
-}
-
-function sequence(...parts: readonly Uint8Array[]): Buffer {
-  return der(0x30, ...parts);
-}
-
-function identifier(hex: string): Buffer {
-  return der(0x06, Buffer.from(hex, "hex"));
-}
-
-function integer(bytes: Uint8Array): Buffer {
-  return der(0x02, bytes);
-}
-
-/** Encodes a tag, the length and the contents (ASN.1 in DER, X.690). */
-function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
-  const contents = Buffer.concat(parts);
-  if (contents.length < 128) return Buffer.concat([Buffer.of(tag, contents.length), contents]);
-  const digits = contents.length.toString(16);
-  const length = Buffer.from(digits.padStart(digits.length + (digits.length % 2), "0"), "hex");
-  return Buffer.concat([Buffer.of(tag, 0x80 + length.length), length, contents]);
+/** RFC 5280 allows no fractions of a second. */
+function wholeSeconds(date: Date): Date {
+  return new Date(Math.floor(date.getTime() / 1000) * 1000);
 }

@@ -3,8 +3,10 @@
  * The reader itself cannot do that, because it stops at a duplicate key or a tag that the tool
  * accepts, and would then miss the rest of the file.
  */
+
 import { EVENT_ID, type Event } from "js-yaml";
 import { AppError } from "../../../shared/errors.ts";
+import { decoderFor } from "../../../shared/files/decode-text.ts";
 import { requireFileSize } from "../../../shared/files/file-size.ts";
 import { expansionError, MAX_EXPANSION } from "../../../shared/yaml/yaml-alias.ts";
 import { parseYamlEvents } from "../../../shared/yaml/yaml-documents.ts";
@@ -15,7 +17,8 @@ const VALUE_OVERHEAD = 4;
 /** Throws `too-large` if the text is too long, or if its aliases could fill a tool's memory. */
 export function requireBoundedYaml(content: string | Buffer, file: string): void {
   requireFileSize(Buffer.byteLength(content), file);
-  const text = typeof content === "string" ? content : decoded(content);
+  // The YAML parser of Go also reads UTF-16 that begins with a byte order mark.
+  const text = typeof content === "string" ? content : decoderFor(content).decode(content);
   const growth = highestGrowth(text);
   if (growth === 1) return;
   let parsed: ReturnType<typeof parseYamlEvents>;
@@ -28,11 +31,6 @@ export function requireBoundedYaml(content: string | Buffer, file: string): void
   }
   const offset = firstAliasOverLimit(parsed.text, parsed.events);
   if (offset !== null) throw expansionError(`${file}:${parsed.text.slice(0, offset).split("\n").length}`);
-}
-
-/** The YAML parser of Go also reads UTF-16 that begins with a byte order mark. */
-function decoded(bytes: Buffer): string {
-  return new TextDecoder({ fffe: "utf-16le", feff: "utf-16be" }[bytes.toString("hex", 0, 2)]).decode(bytes);
 }
 
 /** Estimates without a parser by which factor the aliases could enlarge the text at most. */

@@ -1,8 +1,7 @@
-import { readFileSync, statSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { requireFileSize } from "../../../shared/files/file-size.ts";
 import { isJsonObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
 import type { YamlDocument } from "../../../shared/yaml/yaml-reader.ts";
@@ -74,11 +73,7 @@ async function runKustomize(
         : versionOf({ file, home, args: ["version"] }, /(v\d+\.\d+\.\d+[^\s}]*)/),
     );
     const paths = new Set(committed.map((each) => posix.relative(bundle.path, each.path)));
-    const bytes = (each: string): Buffer => {
-      const copy = join(content, posix.relative(bundle.path, each));
-      requireFileSize(statSync(copy).size, each);
-      return readFileSync(copy);
-    };
+    const bytes = (each: string): Buffer => readFileSync(join(content, posix.relative(bundle.path, each)));
     boundedInputs({ has: (each) => paths.has(posix.relative(bundle.path, each)), bytes }, path);
     for (const kustomization of kustomizations) await copyFilesAbove(content, kustomization, paths);
     const args = [isKubectl(file) ? "kustomize" : "build", join(content, folder)];

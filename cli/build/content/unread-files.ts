@@ -5,11 +5,18 @@
 import { existsSync } from "node:fs";
 import { join, posix } from "node:path";
 import { AppError } from "../../../shared/errors.ts";
-import { type BundleFolder, filesBelow, type Repository, readFiles, uncommittedFiles } from "../../git/repository.ts";
+import {
+  type BundleFolder,
+  type CommittedFile,
+  filesBelow,
+  type Repository,
+  readFiles,
+  uncommittedFiles,
+} from "../../git/repository.ts";
 import { writeWorkTree } from "../../git/write-commit.ts";
 import type { BundleSource, FolderContent } from "../bundle-source.ts";
 import { ErrorList } from "../error-list.ts";
-import { globPattern } from "../secrets/encrypted-files.ts";
+import { secretFilePattern } from "../secrets/encrypted-files.ts";
 import { LOCKED_GIT } from "./git-source.ts";
 import { boundedInputs } from "./kustomize-inputs.ts";
 import { LOCKED_CHARTS } from "./locked-chart.ts";
@@ -42,10 +49,22 @@ export async function unreadNewFiles(
   if (added.length === 0) return [];
   const source = await sourceAt(bundle);
   if (source === null) return [];
-  const contents = new Map((await readFiles(bundle.folder, regular)).map(({ path, bytes }) => [path, bytes]));
+  const contents = new Map<string, Buffer>();
+  for (const file of regular) contents.set(file.path, await contentOf(bundle.folder, file));
   const read = await new ErrorList().attempt(() => filesThatBuildReads(bundle.path, source, contents), added);
   const isRead = new Set(read);
   return added.filter((path) => !isRead.has(path));
+}
+
+/** A file above the limit counts as empty. If the build reads that file, the build refuses it. */
+async function contentOf(folder: string, file: CommittedFile): Promise<Buffer> {
+  try {
+    const [read] = await readFiles(folder, [file]);
+    return read?.bytes ?? Buffer.alloc(0);
+  } catch (error) {
+    if (error instanceof AppError && error.code === "too-large") return Buffer.alloc(0);
+    throw error;
+  }
 }
 
 /** Returns the new files on disk, below `paths`, that the bundle in `path` does not read. */
@@ -90,13 +109,13 @@ function filesThatBuildReads(bundle: string, source: BundleSource, files: Files)
     ...source.actions.map(({ file }) => file),
     ...source.cosign.flatMap(({ key }) => key ?? []),
   ];
-  const secrets = source.secrets.map((glob) => globPattern(inBundle(glob)));
+  const secrets = source.secrets.map((glob) => secretFilePattern(bundle, glob));
   const paths = [...files.keys()];
   return [
     ...named.map(inBundle),
     ...values,
     ...paths.filter((path) => GIT_SETTINGS.has(posix.basename(path))),
-    ...paths.filter((path) => secrets.some((pattern) => pattern.test(path))),
+    ...paths.filter((path) => secrets.some((matches) => matches(path))),
     ...pathsBelow(inBundle(LOCKED_GIT), files),
     ...pathsBelow(inBundle(LOCKED_CHARTS), files),
     ...(folder === undefined || folder.by === "nothing" ? [] : filesOfFolder(bundle, folder, files)),

@@ -1,3 +1,4 @@
+import picomatch from "picomatch/posix.js";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { FILE_MAX_BYTES } from "../../../shared/documents/bundle-manifest.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -20,8 +21,8 @@ export async function readEncryptedFiles(bundle: BundleFolder, source: BundleSou
   const committed = await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/`);
   const selected = new Set<CommittedFile>();
   for (const [index, glob] of source.secrets.entries()) {
-    const pattern = globPattern(`${bundle.path}/${glob}`);
-    const matching = committed.filter(({ path, mode }) => mode.startsWith("100") && pattern.test(path));
+    const matches = secretFilePattern(bundle.path, glob);
+    const matching = committed.filter(({ path, mode }) => mode.startsWith("100") && matches(path));
     if (matching.length === 0) throw missingPath(`${bundle.path}/${glob}`, source.where(`/secrets/${index}`));
     for (const file of matching) selected.add(file);
   }
@@ -103,10 +104,10 @@ function requireGroupKey(object: KubeObject, path: string): void {
   });
 }
 
-/** `*` matches any part of one name. */
-export function globPattern(glob: string): RegExp {
-  const parts = glob.split("*").map((part) => part.replaceAll(/[.+?^${}()|[\]\\]/g, String.raw`\$&`));
-  return new RegExp(`^${parts.join("[^/]*")}$`);
+/** Returns a test for paths of the repository. In `glob`, `*` matches any part of one name. */
+export function secretFilePattern(bundlePath: string, glob: string): (path: string) => boolean {
+  const matches = picomatch(glob, { dot: true, noglobstar: true });
+  return (path) => path.startsWith(`${bundlePath}/`) && matches(path.slice(bundlePath.length + 1));
 }
 
 /** Finds a numeric key, which JavaScript would sort before all other keys. */

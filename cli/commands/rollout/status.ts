@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, Option } from "commander";
 import type { RolloutList, RunView } from "../../../shared/api/fleet.ts";
-import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
+import { parseDuration } from "../../../shared/documents/parse-duration.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { lacksReason, REASON_WAIT_MS } from "../../../shared/findings/late-reason.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
@@ -257,10 +257,4 @@ function runIn({ rollouts, runs }: RolloutList, rollout: string, id?: string): R
   throw new AppError("not-found", message, {
     fix: `rollouts of this hub: ${names || "none"}; a new one appears after the next poll of the hub`,
   });
-}
-
-export function parseDuration(text: string): number {
-  const ms = duration.safeParse(text).success ? durationMs(text) : 0;
-  if (ms > 0) return ms;
-  throw new AppError("usage", `${text} is not a duration`, { fix: "write 90s, 30m or 2h" });
 }

@@ -1,7 +1,8 @@
 import { parse } from "csv-parse/sync";
+import displayWidth from "fast-string-width";
 import { expect, test } from "vitest";
 import { parse as parseYaml } from "yaml";
-import { displayWidth, formatDetails, formatTable } from "../../../cli/output/table.ts";
+import { formatDetails, formatTable } from "../../../cli/output/table.ts";
 import { formatCsv } from "../../../shared/format-csv.ts";
 import { dataFormat } from "../../../shared/output/formats.ts";
 import { plainJson, plainText } from "../../../shared/plain-text.ts";
@@ -56,7 +57,7 @@ test("a long text continues below its first line", () => {
 });
 
 test("wide characters take two columns, and accents none", () => {
-  expect(["s-1", "東京", "Zu\u0308rich", "✅"].map(displayWidth)).toEqual([3, 4, 6, 2]);
+  expect(["s-1", "東京", "Zu\u0308rich", "✅"].map((text) => displayWidth(text))).toEqual([3, 4, 6, 2]);
 });
 
 test("CSV holds every text, and no formula", async () => {

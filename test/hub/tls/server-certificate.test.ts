@@ -7,7 +7,6 @@ import { createAuthority } from "../../lab/git/certificates.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
-import { thrownCode } from "../../support/thrown.ts";
 
 const clock = new FakeClock(Date.parse("2026-12-23T12:00:00Z"));
 const warned: string[] = [];
@@ -19,22 +18,22 @@ const log = {
 };
 const authority = createAuthority();
 
-function open(dataDir: string, files?: CertificateOptions["files"]): ServerCertificate {
-  return new ServerCertificate({ dataDir, hosts: ["hub.example.com"], clock, log, ...(files && { files }) });
+function open(dataDir: string, files?: CertificateOptions["files"]): Promise<ServerCertificate> {
+  return ServerCertificate.open({ dataDir, hosts: ["hub.example.com"], clock, log, ...(files && { files }) });
 }
 
-test("a hub without files makes a certificate once, and keeps it", () => {
+test("a hub without files makes a certificate once, and keeps it", async () => {
   const file = temporaryFile("tls.pem");
-  const first = open(dirname(file));
+  const first = await open(dirname(file));
   first.close();
-  const again = open(dirname(file));
+  const again = await open(dirname(file));
   again.close();
   expect(existsSync(file)).toBe(true);
   expect(again.current).toEqual(first.current);
   expect(told).toEqual([expect.stringContaining("sites can connect when the root pins it")]);
 });
 
-test("a renewed certificate counts without a restart, once both files are there", () => {
+test("a renewed certificate counts without a restart, once both files are there", async () => {
   const files = { certFile: temporaryFile("tls.crt"), keyFile: temporaryFile("tls.key") };
   const write = ({ cert, key }: Partial<KeyAndCertificate>) => {
     if (cert !== undefined) writeFileSync(files.certFile, cert);
@@ -42,7 +41,7 @@ test("a renewed certificate counts without a restart, once both files are there"
   };
   const [old, renewed] = [authority.issue(["hub.example.com"]), authority.issue(["hub.example.com"])];
   write(old);
-  const certificate = open("/nowhere", files);
+  const certificate = await open("/nowhere", files);
   const used: unknown[] = [];
   certificate.keepCurrent({ setSecureContext: (pair) => void used.push(pair) });
   write({ cert: renewed.cert });
@@ -57,10 +56,10 @@ test("a renewed certificate counts without a restart, once both files are there"
   expect([certificate.current, used]).toEqual([renewed, [renewed]]);
 });
 
-test("files that are no certificate keep the hub from starting", () => {
+test("files that are no certificate keep the hub from starting", async () => {
   const files = { certFile: temporaryFile("tls.crt"), keyFile: temporaryFile("tls.key") };
-  expect(thrownCode(() => open("/nowhere", files))).toBe("config");
+  await expect(open("/nowhere", files)).rejects.toMatchObject({ code: "config" });
   writeFileSync(files.certFile, "no certificate");
   writeFileSync(files.keyFile, "no key");
-  expect(thrownCode(() => open("/nowhere", files))).toBe("config");
+  await expect(open("/nowhere", files)).rejects.toMatchObject({ code: "config" });
 });

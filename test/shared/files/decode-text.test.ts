@@ -18,7 +18,7 @@ it.each([
 it.each([
   ["windows-1252", Buffer.from(TEXT, "latin1"), "site.yaml:2"],
   ["UTF-16 without its mark", utf16.subarray(2), "site.yaml:1"],
-  ["a cut UTF-16", utf16.subarray(0, -1), "site.yaml"],
+  ["a cut UTF-16", utf16.subarray(0, -1), "site.yaml:2"],
 ])("refuses %s with file and line", (_title, bytes, where) => {
   expect(thrownBy(() => decodeText(bytes, "site.yaml"))).toMatchObject({
     code: "malformed",
