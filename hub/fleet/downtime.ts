@@ -91,7 +91,8 @@ export function gatheredDays(site: Site, hours: Hours, exposedAt: number, limit:
 export function addUp(spans: readonly Span[], period: Period, daysEarlier = 0): number {
   const shift = daysEarlier * DAY_MS;
   let sum = 0;
-  for (const span of spans) {
+  for (let index = indexFrom(spans, period.from - shift); index < spans.length; index += 1) {
+    const span = spans[index] as Span;
     if (span[0] > period.until - shift) break;
     if (!isWithin(span, period, shift)) continue;
     const [since, ms] = span;
@@ -104,6 +105,18 @@ export function addUp(spans: readonly Span[], period: Period, daysEarlier = 0): 
 export function isWithin(span: Span, { from, until, windowMs }: Period, shift = 0): boolean {
   const since = span[0] + shift;
   return since >= from && since <= until && since + span[1] > until - windowMs;
+}
+
+/** Finds the first span that began at this time or later. A site can have hundreds of spans. */
+function indexFrom(spans: readonly Span[], time: number): number {
+  let low = 0;
+  let high = spans.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((spans[middle] as Span)[0] < time) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 function firstDayBefore(exposedAt: number, { until }: Period): number {
