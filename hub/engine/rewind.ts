@@ -84,9 +84,10 @@ function moveRun(before: Run, move: Move, now: number): Run {
   // This is the millisecond after a person's command.
   run = update(run, "harmCountsFrom", (time) => move(time - 1) + 1);
   run = update(run, "openedAt", (times) => updateEach(times, move));
-  run = update(run, "suspicion", (suspicion) =>
-    update(moveKeys(suspicion, ["since"], move), "certain", (times) => updateEach(times, move)),
-  );
+  run = update(run, "suspicion", (suspicion) => {
+    const moved = update(moveKeys(suspicion, ["since"], move), "causes", (times) => updateEach(times, move));
+    return update(moved, "certain", (times) => updateEach(times, move));
+  });
   run = update(run, "lateSites", (lateSites) => moveKeys(lateSites, ["resumedAt"], move));
   for (const key of ["phase", "stage", "revert", "abort", "superseded"] as const) {
     run = update(run, key, (fact) => moveKeys(fact as typeof fact & Timed, ["since", "at", "finishedAt"], move));

@@ -9,6 +9,11 @@ import { HISTORY_DAYS } from "../../fleet/downtime.ts";
 export const SUSPECT_BELOW = 1 / 300;
 /** A few days may have been unusually rough ones, so the hub doubts a version sooner then. */
 const SUSPECT_WHILE_LEARNING = 1 / 150;
+/**
+ * An unrelated outage at other sites weakens the evidence for a while. So a suspicion that has
+ * lasted ends only when everyday trouble explains it this often.
+ */
+const STAYS_SUSPECT_BELOW = 1 / 30;
 /** Even a calm fleet has some trouble. A hub that has not watched its fleet yet assumes more. */
 const MIN_SHARE = 0.000_2;
 const SHARE_WITHOUT_HISTORY = 0.001;
@@ -68,14 +73,15 @@ export function mayBeSuspect(troubled: number, of: number): boolean {
 /**
  * Takes each amount of downtime in the wave, and returns the least likely count of sites, if that
  * makes the version suspect. `troubled` must have the most downtime first. `sites` of the wave have
- * the version, and `isAlone` says that the wave has no other site.
+ * the version, and `isAlone` says that the wave has no other site. `hasLasted` says that this
+ * trouble has already kept the version suspect for some time.
  */
 export function strongestEvidence(
   troubled: readonly Troubled[],
-  { sites, isAlone }: { sites: number; isAlone: boolean },
+  { sites, isAlone, hasLasted = false }: { sites: number; isAlone: boolean; hasLasted?: boolean },
   baseline: Baseline,
 ): Evidence | undefined {
-  const suspectBelow = baseline.isLearning && hasHistory(baseline) ? SUSPECT_WHILE_LEARNING : SUSPECT_BELOW;
+  const suspectBelow = hasLasted ? STAYS_SUSPECT_BELOW : limitForNewSuspicion(baseline);
   let strongest: Evidence | undefined;
   // One outage can hit thousands of sites, so each count is a tenth above the last one.
   let nextCount = 1;
@@ -91,6 +97,10 @@ export function strongestEvidence(
     if (evidence.chance < suspectBelow && evidence.chance <= limit) strongest = evidence;
   }
   return strongest;
+}
+
+function limitForNewSuspicion(baseline: Baseline): number {
+  return baseline.isLearning && hasHistory(baseline) ? SUSPECT_WHILE_LEARNING : SUSPECT_BELOW;
 }
 
 /** Compares these sites of the wave. The last of them has the least downtime. */

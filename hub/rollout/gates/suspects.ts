@@ -1,4 +1,5 @@
 /** Compares each kind of trouble in each wave that has opened. */
+import { ownValue } from "../../../shared/own-value.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import { endOfMinute } from "../../fleet/downtime.ts";
 import { bundleOfKind } from "../../fleet/trouble-record.ts";
@@ -22,6 +23,8 @@ import { waveSites } from "./wave-sites.ts";
 
 /** A run can pause only if the chance stays below this. */
 const CERTAIN_BELOW = 1 / 10_000;
+/** Chance often makes a version suspect for some minutes, but seldom for this long. */
+const LASTING_SUSPICION_MS = 3_600_000;
 /** A pause needs this share of the fleet without the version, to compare with. */
 const MIN_OTHERS = 1 / 4;
 /**
@@ -76,6 +79,16 @@ export function suspectsOf(input: GateInput): readonly Suspect[] {
   return suspects;
 }
 
+/** A run's `suspicion` has its times under this key. */
+export function keyOf({ kind, wave }: Pick<Suspect, "kind" | "wave">): string {
+  return `${wave} ${kind}`;
+}
+
+function hasLasted(subject: Pick<Suspect, "kind" | "wave" | "isInherited">, { run, facts }: GateInput): boolean {
+  const since = ownValue(run.suspicion?.causes, keyOf(subject));
+  return !subject.isInherited && since !== undefined && endOfMinute(facts.now) - since > LASTING_SUSPICION_MS;
+}
+
 function comparedWaves({ open, counts }: GateInput): Pick<Suspect, "wave" | "isInherited">[] {
   const waves = Array.from({ length: open + 1 }, (_, wave) => wave);
   return [
@@ -119,7 +132,9 @@ function compareKind(
   const lasting = troubled.filter(({ lasts, isMostlyUsual }) => lasts && !isMostlyUsual);
   // A small fleet and a new hub have too little to compare with, so the first wave decides there.
   const hitsFirstWave = wave === 0 && coversFirstWave(lasting.length, of, input) && sparesOthers(lasting, baseline);
-  const evidence = hitsFirstWave ? evidenceOf(lasting, of, baseline) : strongestEvidence(troubled, size, baseline);
+  const evidence = hitsFirstWave
+    ? evidenceOf(lasting, of, baseline)
+    : strongestEvidence(troubled, { ...size, hasLasted: hasLasted(subject, input) }, baseline);
   if (evidence === undefined) {
     // Less than a week of history is too little to excuse lasting trouble at the very first sites.
     if (input.open > 0 || !baseline.isLearning) return null;

@@ -9,9 +9,9 @@ import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import { endOfMinute } from "../../fleet/downtime.ts";
 import { bundleOfKind } from "../../fleet/trouble-record.ts";
 import { allOf, type Compared, type Reason, sampleOf, type Trouble } from "../model/reason.ts";
-import { type Run, soakOf, withSuspicion } from "../model/run.ts";
+import { type Run, type SuspectTimes, soakOf, withSuspicion } from "../model/run.ts";
 import type { Gate, GateInput } from "./gate.ts";
-import { type Suspect, suspectsOf } from "./suspects.ts";
+import { keyOf, type Suspect, suspectsOf } from "./suspects.ts";
 import { failuresOf, waveSites } from "./wave-sites.ts";
 
 /**
@@ -70,16 +70,19 @@ function suspicionOf(
   rollingBack: readonly Reason[],
   { run: { suspicion: before }, facts: { now } }: GateInput,
 ): Run["suspicion"] {
-  const certain = suspects.filter(({ isCertain }) => isCertain).map(keyOf);
+  const own = suspects.filter(({ isInherited }) => !isInherited);
+  const certain = suspects.filter(({ isCertain }) => isCertain);
   return {
     since: before?.since ?? now,
-    certain: Object.fromEntries(certain.map((key) => [key, ownValue(before?.certain, key) ?? now])),
+    causes: startTimes(own, before?.causes, now),
+    certain: startTimes(certain, before?.certain, now),
     ...(rollingBack.length === 0 && suspects.every(({ isInherited }) => isInherited) && { isInherited: true }),
   };
 }
 
-function keyOf({ kind, wave }: Suspect): string {
-  return `${wave} ${kind}`;
+/** Each suspect keeps the time that is known for it, and a new one begins now. */
+function startTimes(suspects: readonly Suspect[], known: SuspectTimes | undefined, now: number): SuspectTimes {
+  return Object.fromEntries(suspects.map(keyOf).map((key) => [key, ownValue(known, key) ?? now]));
 }
 
 /** Returns how long the evidence must be certain before the run pauses. */

@@ -43,11 +43,12 @@ export interface Run extends Order, Interventions {
   /** Says when the soak of the open wave began. */
   soaksSince?: number;
   /**
-   * Is set while the version is suspect, so that no further site gets it. `certain` says for each
-   * wave and kind of trouble since when the evidence has been strong enough for a pause. With
-   * `isInherited`, only the downtime since an earlier, unfinished version speaks against this one.
+   * Is set while the version is suspect, so that no further site gets it. `causes` says since when
+   * each trouble has made it suspect, and `certain` since when the evidence has been strong enough
+   * for a pause. With `isInherited`, only the downtime since an earlier, unfinished version speaks
+   * against this one.
    */
-  suspicion?: { since: number; certain?: Readonly<Record<string, number>>; isInherited?: true };
+  suspicion?: { since: number; causes?: SuspectTimes; certain?: SuspectTimes; isInherited?: true };
   /** Says when a long suspicion ended, after which the open wave soaks again. */
   clearedAt?: number;
   /** Is set if the version takes all Pods away, until a person has accepted that. */
@@ -68,6 +69,9 @@ export interface Run extends Order, Interventions {
   phase: Phase;
   milestones?: Milestones;
 }
+
+/** Has a time for each wave and kind of trouble. */
+export type SuspectTimes = Readonly<Record<string, number>>;
 
 /** Says who asked for the run, and for what. */
 export interface Order {

@@ -4,7 +4,7 @@ import type { GateInput } from "../../../hub/rollout/gates/gate.ts";
 import { reasonsAgainstEnd } from "../../../hub/rollout/gates/gate-list.ts";
 import type { Reason } from "../../../hub/rollout/model/reason.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
-import { ago, DAY, gateInput, HOUR, many, NOW, type Sites, updated } from "./gate-input.ts";
+import { ago, DAY, gateInput, HOUR, many, NOW, type Sites, type Trouble, updated } from "./gate-input.ts";
 import { specOf } from "./samples.ts";
 import { SETTINGS } from "./tables/vocabulary.ts";
 
@@ -34,6 +34,39 @@ it.each([
   };
   const { reasons } = judge(gateInput(sites, { open, run: { startedAt: ago(days * DAY) } }));
   expect(reasons.some(({ kind }) => kind === "suspect")).toBe(isSuspect);
+});
+
+describe("four of ten updated sites have had an outage, and some of the 30 other sites too", () => {
+  const OUTAGE: Trouble[] = [["silence", 150, 90]];
+
+  function judgeWith(others: number, suspicion?: Run["suspicion"]): Run["suspicion"] {
+    const sites = {
+      ...many(4, "hit", updated(OUTAGE)),
+      ...many(6, "healthy", updated()),
+      ...many(others, "unlucky", { trouble: OUTAGE }),
+      ...many(30 - others, "other"),
+    };
+    return judge(gateInput(sites, { run: suspicion ? { suspicion } : {} })).run.suspicion;
+  }
+
+  function suspectFor(minutes: number, cause: string): Run["suspicion"] {
+    return { since: ago(minutes), causes: { [cause]: ago(minutes) }, certain: {} };
+  }
+
+  it("a new suspicion notes its cause", () => {
+    expect(judgeWith(0)).toEqual(suspectFor(0, "0 silence"));
+  });
+
+  // The chance is 1 in 100 with one other site, and 1 in 11 with four.
+  it.each([
+    ["does not begin with one other site", 1, undefined, false],
+    ["ends with one other site if it has lasted half an hour", 1, suspectFor(30, "0 silence"), false],
+    ["goes on with one other site if it has lasted two hours", 1, suspectFor(2 * HOUR, "0 silence"), true],
+    ["does not take over from a suspicion with another cause", 1, suspectFor(2 * HOUR, "0 restarts"), false],
+    ["ends with four other sites, however long it has lasted", 4, suspectFor(2 * HOUR, "0 silence"), false],
+  ])("the suspicion %s", (_, others, before, goesOn) => {
+    expect(judgeWith(others, before)).toEqual(goesOn ? before : undefined);
+  });
 });
 
 describe("the reason for which a suspect run waits", () => {
@@ -86,7 +119,11 @@ describe("a run that inherits downtime", () => {
   });
 
   it("names its own outage first, and does not pause because the inherited one still lasts", () => {
-    const suspicion = { since: ago(10 * HOUR), certain: { "0 bundle base": ago(8 * HOUR) } };
+    const suspicion = {
+      since: ago(10 * HOUR),
+      causes: { "0 bundle base": ago(10 * HOUR) },
+      certain: { "0 bundle base": ago(8 * HOUR) },
+    };
     const { run, reasons } = judge(gateInput({ ...HEIRS, ...RECOVERED, ...CALM }, { run: { suspicion } }));
     expect(run.suspicion).toEqual(suspicion);
     expect(reasons[0]).toMatchObject({ kind: "suspect", sites: { count: 3 } });
@@ -119,6 +156,15 @@ describe("a broken site in a run that asks for an automatic revert", () => {
 
   it("gets the whole soak, although another site of the wave has failed", () => {
     expect(verdictsAfter(3, { failed: updated([], { wave: 1, outcome: "reverted" }) })).toEqual([]);
+  });
+
+  it("is not blamed if the sites with only an earlier, unfinished version are broken too", () => {
+    const heirs = many(12, "heir", {
+      runs: 3,
+      progress: { wave: 2, exposedAt: ago(20 * HOUR) },
+      trouble: [["bundle pos", 5 * HOUR]],
+    });
+    expect(verdictsAfter(5, heirs)).toEqual([]);
   });
 
   it("only holds a rollback run", () => {
