@@ -121,9 +121,9 @@ function partsOf({ fields, restarts, ...object }: ObjectDiff, ids: readonly stri
 function namesOf(ids: readonly string[], all: readonly SiteMove[]): { text: string; log: ChangeLine[] } {
   if (ids.length === all.length && ids.length > NAMED) return { text: "any of these sites", log: [] };
   const own = new Set(ids);
-  const others = all.flatMap(({ id }) => (own.has(id) ? [] : id)).toSorted();
-  const isMost = all.length > 0 && ids.length > NAMED && others.length < ids.length;
-  const [start, named] = isMost ? ["all sites but ", others] : ["", ids];
+  const isMost = all.length > 0 && ids.length > NAMED && all.length < 2 * ids.length;
+  const start = isMost ? "all sites but " : "";
+  const named = isMost ? all.flatMap(({ id }) => (own.has(id) ? [] : id)).toSorted() : ids;
   return {
     text: start + someOf(named),
     log: weighted("log", named.length > NAMED ? [`that is ${start}${named.join(", ")}`] : []),

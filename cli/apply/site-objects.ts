@@ -10,7 +10,7 @@ import { AppError, formatError } from "../../shared/errors.ts";
 import { formatRef, type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { objectsByName } from "../../shared/mirror/compare-versions.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import { applyOverlays } from "../../shared/render/overlays.ts";
+import { overlayApplier } from "../../shared/render/overlays.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import { substitute } from "../../shared/render/substitute.ts";
 import type { Value } from "../../shared/render/variable-values.ts";
@@ -113,22 +113,29 @@ function withValues(same: SiteGroup["sites"], isShown: (name: string) => boolean
   });
 }
 
-const parsed = new WeakMap<BundleVersion, Map<string, KubeObject>>();
+const parsed = new WeakMap<BundleVersion, ParsedVersion>();
+
+interface ParsedVersion {
+  byName: ReadonlyMap<string, KubeObject>;
+  apply: ReturnType<typeof overlayApplier>;
+}
+
+function parseVersion(version: BundleVersion): ParsedVersion {
+  const named = [...objectsByName(version, [])].filter(([name]) => name !== "bundle.json");
+  const byName = new Map(named.map(([name, object]) => [name.replace(/^patch /, ""), object as KubeObject]));
+  const files = Array.from(byName, ([path, object]) => ({ path, object }));
+  return { byName, apply: overlayApplier(files, version.manifest.overlays ?? []) };
+}
 
 function patched({ version, record }: Given): Patched {
   if (version === null) return { overlays: [], objects: new Map() };
-  if (!parsed.has(version)) {
-    const named = [...objectsByName(version, [])].filter(([name]) => name !== "bundle.json");
-    parsed.set(version, new Map(named.map(([name, object]) => [name.replace(/^patch /, ""), object as KubeObject])));
-  }
-  const files = Array.from(parsed.get(version) ?? [], ([path, object]) => ({ path, object }));
+  const { byName, apply } = parsed.getOrInsertComputed(version, parseVersion);
   const all = version.manifest.overlays ?? [];
   const selected = all.filter(({ sites }) => record !== null && matchesLabels(sites, record.labels));
-  const objectsWith = (some: typeof all): Objects =>
-    new Map(applyOverlays(files, all, some).map(({ path, object }) => [path, object]));
+  const objectsWith = (some: typeof all): Objects => new Map(apply(some).map(({ path, object }) => [path, object]));
   try {
     const objects = objectsWith(selected);
-    const targetOf = (patch: string): string => formatRef(refOf(parsed.get(version)?.get(patch) as KubeObject));
+    const targetOf = (patch: string): string => formatRef(refOf(byName.get(patch) as KubeObject));
     return { objects, overlays: selected.map(({ patch }) => ({ patch, target: targetOf(patch) })) };
   } catch (error) {
     if (error instanceof AppError) return { overlays: [], objects: objectsWith([]), fault: formatError(error) };

@@ -47,9 +47,10 @@ export async function rolloutsOf({ repository, main }: Checkout, bundle: string)
     const named = await remembered(["bundle of", text], async () => bundleIn(text));
     // If a broken file were left out, a release could write a new one for all sites.
     if (named === null ? !`${entry} ${text}`.split(/[^\w-]/).includes(bundle) : named !== bundle) continue;
-    const { spec } = openRolloutFile(Buffer.from(text), file);
-    const [pushed = null] = main === null ? [] : await findBlobs(folder, [`${main}:${file}`]);
-    const deployed = pushed === null ? null : valueIn(String(pushed), "version");
+    const { spec } = await remembered(["opened rollout", file, text], async () =>
+      openRolloutFile(Buffer.from(text), file),
+    );
+    const deployed = main === null ? null : await versionAt(folder, main, file);
     rollouts.push({
       name: entry.slice(0, -".yaml".length),
       file,
@@ -69,6 +70,13 @@ function bundleIn(text: string): string | null {
 }
 
 /** A broken file of another bundle must not stop a release, so nothing is validated here. */
+function versionAt(folder: string, commit: string, file: string): Promise<string | null> {
+  return remembered(["version at", folder, commit, file], async () => {
+    const [text = null] = await findBlobs(folder, [`${commit}:${file}`]);
+    return text === null ? null : valueIn(String(text), "version");
+  });
+}
+
 function valueIn(text: string, key: string): string {
   return String(parseDocument(text, { schema: "failsafe" }).get(key));
 }
@@ -131,7 +139,13 @@ export interface NamedVersion {
 }
 
 /** Returns the versions that a file has named, also under its earlier names, newest first. */
-export async function namedVersions(folder: string, file: string): Promise<NamedVersion[]> {
+export async function namedVersions(folder: string, file: string): Promise<readonly NamedVersion[]> {
+  // A plan asks about all files of a bundle for each changed file, and each answer starts Git.
+  const [head] = await readObjects(folder, ["HEAD"]);
+  return remembered(["versions named", folder, file, head?.oid ?? ""], () => readNamedVersions(folder, file));
+}
+
+async function readNamedVersions(folder: string, file: string): Promise<NamedVersion[]> {
   const named: NamedVersion[] = [];
   for (const { commit, text } of await editsOf(folder, file, "HEAD")) {
     const version = parseDocument(text, { schema: "failsafe" }).get("version");

@@ -5,6 +5,7 @@ import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import type { PlanSite } from "../../shared/waves/plan.ts";
+import { remembered } from "../git/git-session.ts";
 import { readBytes } from "../sign/signed-files.ts";
 
 /**
@@ -31,7 +32,9 @@ export async function withExclusiveSites<Site extends PlanSite>(
 /** A file that is not a valid rollout must not keep people from planning another one. */
 async function readRollout(path: string): Promise<Rollout | null> {
   try {
-    return openRolloutFile(await readBytes(path), path).spec;
+    const bytes = await readBytes(path);
+    // A plan reads all neighbours of each changed file.
+    return await remembered(["rollout", path, bytes.toString("latin1")], async () => openRolloutFile(bytes, path).spec);
   } catch (error) {
     if (error instanceof AppError) return null;
     throw error;

@@ -21,38 +21,52 @@ export type BundleFiles = readonly { readonly path: string; readonly object: Kub
  * `patch`.
  */
 export function applyOverlays(files: BundleFiles, all: readonly Overlay[], apply: readonly Overlay[]): BundleFiles {
-  if (all.length === 0) return files;
+  return overlayApplier(files, all)(apply);
+}
+
+/**
+ * Works like `applyOverlays` for many sets of overlays, and indexes the files only once. A file
+ * that no overlay patches is returned as the same value each time.
+ */
+export function overlayApplier(
+  files: BundleFiles,
+  all: readonly Overlay[],
+): (apply: readonly Overlay[]) => BundleFiles {
+  if (all.length === 0) return () => files;
   const patches = new Set(all.map(({ patch }) => patch));
+  const byPath = new Map(files.map((file) => [file.path, file]));
   const targets = new Map<string, number>();
   const objects = files.filter(({ path }) => !patches.has(path));
   objects.forEach(({ object }, index) => {
     targets.set(formatRef(refOf(object)), index);
   });
-  const result = [...objects];
-  const removed = new Set<number>();
-  for (const overlay of apply) {
-    const file = files.find(({ path }) => path === overlay.patch);
-    if (file === undefined) {
-      throw new AppError("patch", "the bundle has no such file", {
-        where: `bundle.json /overlays/${all.indexOf(overlay)}/patch`,
-      });
+  return (apply) => {
+    const result = [...objects];
+    const removed = new Set<number>();
+    for (const overlay of apply) {
+      const file = byPath.get(overlay.patch);
+      if (file === undefined) {
+        throw new AppError("patch", "the bundle has no such file", {
+          where: `bundle.json /overlays/${all.indexOf(overlay)}/patch`,
+        });
+      }
+      const where = `files/${file.path}`;
+      requireShallow(file.object, where);
+      const name = formatRef(refOf(file.object));
+      const index = targets.get(name);
+      const target = index === undefined ? undefined : result[index];
+      if (index === undefined || target === undefined) {
+        throw new AppError("patch", `the bundle has no object ${name} to patch`, {
+          where,
+          fix: "write apiVersion, kind, metadata.name and metadata.namespace as in the target",
+        });
+      }
+      if (overlay.type === "json" && removesObject(file.object)) removed.add(index);
+      if (removed.has(index)) continue;
+      result[index] = { path: target.path, object: patchedObject(target.object, file.object, overlay.type, where) };
     }
-    const where = `files/${file.path}`;
-    requireShallow(file.object, where);
-    const name = formatRef(refOf(file.object));
-    const index = targets.get(name);
-    const target = index === undefined ? undefined : result[index];
-    if (index === undefined || target === undefined) {
-      throw new AppError("patch", `the bundle has no object ${name} to patch`, {
-        where,
-        fix: "write apiVersion, kind, metadata.name and metadata.namespace as in the target",
-      });
-    }
-    if (overlay.type === "json" && removesObject(file.object)) removed.add(index);
-    if (removed.has(index)) continue;
-    result[index] = { path: target.path, object: patchedObject(target.object, file.object, overlay.type, where) };
-  }
-  return result.filter((_, index) => !removed.has(index));
+    return result.filter((_, index) => !removed.has(index));
+  };
 }
 
 /** Whether this JSON patch removes its whole object. */

@@ -3,10 +3,9 @@ import { stringifySorted } from "../documents/canonical-json.ts";
 import type { Delegation } from "../documents/root.ts";
 import type { VariableDeclaration } from "../documents/variable.ts";
 import { AppError } from "../errors.ts";
-import type { Json } from "../kubernetes/kube-object.ts";
 import { imagesOf } from "./images.ts";
 import { installerRefusals } from "./installer-kinds.ts";
-import { applyOverlays, type BundleFiles, type Overlay } from "./overlays.ts";
+import { type BundleFiles, type Overlay, overlayApplier } from "./overlays.ts";
 import { compileChecks } from "./policy-checks.ts";
 import { type RenderedFile, renderObjects } from "./render.ts";
 import { sampleValues } from "./sample-values.ts";
@@ -54,30 +53,22 @@ export function renderForBuild(
   const sampledVariables = new Set(
     Object.entries(manifest.variables ?? {}).flatMap(([name, variable]) => (hasSampledValue(variable) ? [name] : [])),
   );
-  const withVariables = new Set(files.filter(({ object }) => hasVariable(object)).map(({ path }) => path));
-  const patches = new Set(overlays.map(({ patch }) => patch));
-  const originals = new Map(files.filter(({ path }) => !patches.has(path)).map(({ path, object }) => [path, object]));
-  for (const [index, selected] of overlayCombinations(overlays).entries()) {
-    for (const { values, valueDescription } of valueCombinations(manifest)) {
-      const isFirst = index === 0 && valueDescription === "";
-      const description = [
-        valueDescription,
-        ...selected.filter((each) => !isForAllSites(each)).map(({ patch }) => `overlay ${patch}`),
-      ]
-        .filter((part) => part !== "")
-        .join(", ");
+  const samples = valueCombinations(manifest);
+  const applyToFiles = overlayApplier(files, overlays);
+  const onlyNew = newFormsFilter();
+  for (const selected of overlayCombinations(overlays)) {
+    const overlayNames = selected.filter((each) => !isForAllSites(each)).map(({ patch }) => `overlay ${patch}`);
+    const refuseWith = (names: readonly string[]) => (refusal: AppError) => {
       // The same error often repeats with other values. The first is kept, because it has the
       // shortest description.
-      const refuse = (refusal: AppError) => {
-        const key = `${refusal.code} ${refusal.message} ${refusal.where}`;
-        if (!refusals.has(key)) refusals.set(key, withDescription(refusal, description));
-      };
-      const overlaid = applyOverlaysOrRefuse(refuse, files, overlays, selected);
-      // Objects without overlays and variables are skipped, because the first rendering checked
-      // them.
-      const changed = isFirst
-        ? overlaid
-        : overlaid.filter(({ path, object }) => withVariables.has(path) || originals.get(path) !== object);
+      const key = `${refusal.code} ${refusal.message} ${refusal.where}`;
+      if (!refusals.has(key)) refusals.set(key, withDescription(refusal, names.join(", ")));
+    };
+    const forms = onlyNew(applyOrRefuse(refuseWith(overlayNames), () => applyToFiles(selected)));
+    for (const { values, varied } of samples) {
+      // Another value of a variable changes only the objects that use the variable.
+      const changed = varied === null ? forms : forms.filter(({ text }) => text.includes(`\${${varied.name}`));
+      const refuse = refuseWith(varied === null ? overlayNames : [varied.description, ...overlayNames]);
       for (const rendered of renderObjects(changed, values, rules, refuse)) {
         for (const { image } of imagesOf(rendered.object)) images.add(image);
         for (const refusal of installerRefusals(rendered.object, delegation, rendered.path)) refuse(refusal);
@@ -88,13 +79,29 @@ export function renderForBuild(
   return { images: [...images].toSorted(), refusals: [...refusals.values()] };
 }
 
+/** An object after its overlays, with its JSON as `text`. */
+type Form = BundleFiles[number] & { text: string };
+
+/** Returns a filter that lets each form of an object pass once, so that it is checked once. */
+function newFormsFilter(): (files: BundleFiles) => Form[] {
+  const seenFiles = new WeakSet<object>();
+  const seenForms = new Set<string>();
+  return (files) =>
+    files.flatMap((file) => {
+      if (seenFiles.has(file)) return [];
+      seenFiles.add(file);
+      const text = JSON.stringify(file.object);
+      const key = `${file.path} ${text}`;
+      if (seenForms.has(key)) return [];
+      seenForms.add(key);
+      return [{ ...file, text }];
+    });
+}
+
 /** Returns no objects if an overlay cannot be applied. */
-function applyOverlaysOrRefuse(
-  refuse: (refusal: AppError) => void,
-  ...args: Parameters<typeof applyOverlays>
-): BundleFiles {
+function applyOrRefuse(refuse: (refusal: AppError) => void, apply: () => BundleFiles): BundleFiles {
   try {
-    return applyOverlays(...args);
+    return apply();
   } catch (refusal) {
     if (!(refusal instanceof AppError)) throw refusal;
     refuse(refusal);
@@ -116,24 +123,31 @@ function hasSampledValue({ type, default: defaultValue, enum: enumValues }: Vari
  */
 export function overlayCombinations(overlays: readonly Overlay[]): (readonly Overlay[])[] {
   // Overlays with the same selector always apply together, such as the documents of one patch file.
-  const texts = overlays.map(({ sites }) => stringifySorted(sites));
-  const selectors = new Map(overlays.map(({ sites }, index) => [texts[index], sites]));
-  const distinct = [...selectors.values()];
-  const all = [[], ...distinct.map((each) => [each]), ...overlappingSelectors(distinct)].map((some) => {
-    const chosen = new Set<Overlay["sites"] | undefined>(some);
-    const flags = overlays.map((overlay, index) => chosen.has(selectors.get(texts[index])) || isForAllSites(overlay));
-    return [flags.join(), overlays.filter((_, index) => flags[index])] as const;
-  });
-  return [...new Map(all).values()];
+  const groups = [...Map.groupBy(overlays.entries(), ([, { sites }]) => stringifySorted(sites)).values()];
+  const bySelector = new Map(groups.map((group) => [group[0]?.[1].sites ?? {}, group]));
+  const distinct = [...bySelector.keys()];
+  const forAllSites = [...overlays.entries()].filter(([, overlay]) => isForAllSites(overlay));
+  const combinations = new Map<string, Overlay[]>();
+  for (const selectors of [[], ...distinct.map((each) => [each]), ...overlappingSelectors(distinct)]) {
+    const chosen = new Set(
+      [...selectors.flatMap((selector) => bySelector.get(selector) ?? []), ...forAllSites].map(([index]) => index),
+    );
+    const indexes = [...chosen].toSorted((a, b) => a - b);
+    combinations.set(
+      indexes.join(),
+      indexes.flatMap((index) => overlays[index] ?? []),
+    );
+  }
+  return [...combinations.values()];
 }
 
 /**
- * Returns the set of each variable's first sample, and then one set for every other sample. The
- * description names the value that differs from the first set.
+ * Returns the set of each variable's first sample, and then one set for every other sample.
+ * `varied` names the value that differs from the first set.
  */
 function valueCombinations({ variables, secretVariables }: BundleDraft["manifest"]): {
   values: ReadonlyMap<string, Value>;
-  valueDescription: string;
+  varied: { name: string; description: string } | null;
 }[] {
   const samples = Object.entries(allVariables(variables, secretVariables)).map(
     ([variable, declaration]): [string, Value[]] => {
@@ -148,18 +162,14 @@ function valueCombinations({ variables, secretVariables }: BundleDraft["manifest
   );
   const first = new Map(samples.flatMap(([variable, [value]]) => (value === undefined ? [] : [[variable, value]])));
   return [
-    { values: first, valueDescription: "" },
+    { values: first, varied: null },
     ...samples.flatMap(([variable, [, ...others]]) =>
       others.map((value) => ({
         values: new Map(first).set(variable, value),
-        valueDescription: `${variable}=${JSON.stringify(value)}`,
+        varied: { name: variable, description: `${variable}=${JSON.stringify(value)}` },
       })),
     ),
   ];
-}
-
-function hasVariable(value: Json): boolean {
-  return JSON.stringify(value).includes("${");
 }
 
 function withDescription(refusal: AppError, description: string): AppError {

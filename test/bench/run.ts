@@ -23,6 +23,7 @@ import { mirrorBench } from "./mirror.ts";
 import { noop } from "./noop.ts";
 import { pageBench } from "./page.ts";
 import { planBench } from "./plan.ts";
+import { planGrowth } from "./plan-growth.ts";
 import { planWaves } from "./plan-waves.ts";
 import { RETAILER_HELP, retailerBench } from "./retailer/bench.ts";
 import { FAILOVER_HELP, failover } from "./retailer/failover.ts";
@@ -55,6 +56,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   drift,
   "fuzz-verify": fuzzVerify,
   plan: planBench,
+  "plan-growth": planGrowth,
   "plan-waves": planWaves,
   takeover,
   "rollout-step": rolloutStep,

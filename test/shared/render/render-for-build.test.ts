@@ -4,7 +4,7 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
 import type { VariableDeclaration } from "../../../shared/documents/variable.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
-import type { BundleDraft } from "../../../shared/render/render-for-build.ts";
+import { type BundleDraft, renderForBuild } from "../../../shared/render/render-for-build.ts";
 import { sampleValues } from "../../../shared/render/sample-values.ts";
 import { selectorsOverlap } from "../../../shared/render/selector-overlap.ts";
 import { fc } from "../../support/property.ts";
@@ -36,6 +36,31 @@ function unsigned(
 }
 
 const containers = (written: string) => ({ containers: [{ name: "till", image: written }] });
+
+it("checks each form of an object once, with each value of the variables that it uses", () => {
+  const named = (name: string, fields: JsonObject): KubeObject => ({
+    ...object("v1", "ConfigMap", "shop", fields),
+    metadata: { name, namespace: "shop" },
+  });
+  const files = [
+    named("a", { data: { own: "${A}" } }),
+    named("b", { data: { own: "${B}" } }),
+    named("a", { data: { more: "${B | json}" } }),
+    named("a", { data: { more: "x" } }),
+  ];
+  const variables = { A: { enum: ["a1", "a2"] }, B: { enum: ["b1", "b2"] } };
+  const checked: string[] = [];
+  renderForBuild(unsigned(files, { variables }, [{ store: "1" }, { store: "2" }]), (rendered) => {
+    checked.push(
+      Object.values(rendered.object["data"] as JsonObject)
+        .toSorted()
+        .join(" "),
+    );
+    return [];
+  });
+  const ofFirstStore = ["a1 b1", "a2 b1", "a1 b2"];
+  expect(checked).toEqual(["a1", "b1", "a2", "b2", ...ofFirstStore, "a1 x", "a2 x"]);
+});
 
 describe("an unsigned bundle", () => {
   it("lists the images of all renderings, sorted", () => {
