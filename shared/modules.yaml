@@ -49,6 +49,7 @@ process:
   - built-at.ts
   - check-machine.ts
   - clock-sync.ts
+  - collect-garbage.ts
   - daemon.ts
   - exit-with-error.ts
   - free-buffers.ts

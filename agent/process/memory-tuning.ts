@@ -1,6 +1,6 @@
 import { PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { collectGarbage } from "../../shared/process/collect-garbage.ts";
 import { CollectionSchedule } from "./collection-schedule.ts";
 
 /**
@@ -15,17 +15,15 @@ export function tuneMemory(): void {
     "--no-sparkplug",
     "--optimize-for-size",
     "--semi-space-growth-factor=1",
-    "--expose-gc",
   ])
     setFlagsFromString(flag);
-  const collect = runInNewContext("gc") as (how: { type: "major"; flavor: "regular" | "last-resort" }) => void;
   const schedule = new CollectionSchedule({
     after: (ms, run) => setTimeout(run, ms).unref(),
     size: () => {
       const { used_heap_size: objects, external_memory: buffers } = getHeapStatistics();
       return { objects, buffers };
     },
-    collect: (flavor) => collect({ type: "major", flavor }),
+    collect: (flavor) => collectGarbage({ type: "major", flavor }),
   });
   new PerformanceObserver((list) => schedule.onCollections(list.getEntries().length)).observe({ type: "gc" });
 }

@@ -2,13 +2,11 @@
  * V8 frees buffers only once about 64 MB of them have piled up, which a small site cannot spare. A
  * download makes a new buffer for each chunk, and a collection of the young generation frees these.
  */
-import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { getHeapStatistics } from "node:v8";
+import { collectGarbage } from "./collect-garbage.ts";
 
 const MAX_GROWTH_BYTES = 4 * 1024 * 1024;
 const CHECK_MS = 20;
-
-let collect: ((how: { type: "minor" }) => void) | undefined;
 
 /** Frees unused buffers early, until the result is disposed. */
 export function freeBuffersEarly(): Disposable {
@@ -17,15 +15,7 @@ export function freeBuffersEarly(): Disposable {
     const size = getHeapStatistics().external_memory;
     kept = Math.min(kept, size);
     if (size - kept < MAX_GROWTH_BYTES) return;
-    collectYoungGeneration();
+    collectGarbage({ type: "minor" });
     kept = size;
   }, CHECK_MS).unref();
-}
-
-function collectYoungGeneration(): void {
-  if (collect === undefined) {
-    setFlagsFromString("--expose-gc");
-    collect = runInNewContext("gc") as NonNullable<typeof collect>;
-  }
-  collect({ type: "minor" });
 }
