@@ -176,7 +176,13 @@ export function observePod(
     createdAt,
     crashedAt: hasCrashed ? now : (previous?.crashedAt ?? Number.NEGATIVE_INFINITY),
     ...placeOf(pod),
+    ...tolerationsOf(pod),
   };
+}
+
+function tolerationsOf(pod: KubeObject): Pick<ObservedPod, "tolerations"> {
+  const tolerations = objectsAt(objectAt(pod, "spec"), "tolerations").filter((each) => !("tolerationSeconds" in each));
+  return tolerations.length === 0 ? {} : { tolerations };
 }
 
 /**

@@ -1,6 +1,7 @@
 /**
  * A node can be closed to new Pods while its old Pods keep running. An update would then stop Pods,
- * and neither it nor its rollback could start new ones.
+ * and neither it nor its rollback could start new ones. The site does not predict where the
+ * scheduler would put a new Pod, because a volume, a device, memory or a port may tie it to its node.
  */
 
 import { isHelmChart } from "../../shared/kubernetes/helm-releases.ts";
@@ -11,21 +12,27 @@ import {
   type LiveView,
   type ObservedPod,
   objectAt,
+  objectsAt,
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import { replicasIn } from "../../shared/kubernetes/replicas.ts";
-import { mountedClaims } from "../../shared/render/losses.ts";
 import { podTemplatesOf } from "../../shared/render/pod-template.ts";
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
-import { type ClusterNode, CORDON, mayRunOn, untolerated } from "../observe/nodes.ts";
+import { type ClusterNode, CORDON, untolerated } from "../observe/nodes.ts";
 import { hasPods } from "../observe/observe-pod.ts";
 import { podsHash } from "./scaled-workloads.ts";
 
-/** Describes the Pods of an update that no node would accept now. */
+/** Describes the Pods of an update that may find no node now. */
 export interface UnplacedPods {
   message: string;
   /** This is true if the update would replace a ready Pod with one of them. */
   replacesReadyPod: boolean;
+}
+
+/** `taint` is the key of the taint that keeps a new Pod away. */
+interface ClosedNode {
+  name: string;
+  taint: string;
 }
 
 interface UpdateAtSite {
@@ -37,19 +44,23 @@ interface UpdateAtSite {
   live: LiveView;
 }
 
-/** Returns null if each Pod finds a node, or if a Pod would not find one on open nodes either. */
+/** Returns null if no closed node stands in the way of the update. */
 export function unplacedPods(update: UpdateAtSite): UnplacedPods | null {
   const found = update.next.objects.flatMap((wanted): UnplacedPods[] => {
     const name = formatRef(wanted.ref);
     const old = update.running?.objects.find(({ ref }) => formatRef(ref) === name);
-    const cause = createsPods(wanted, old, update) ? whyNoNode(wanted, old, update) : null;
-    if (cause === null) return [];
+    const spec = specOf(wanted);
+    // A Pod that names its node does not pass the scheduler.
+    if (!createsPods(wanted, old, update) || spec["nodeName"]) return [];
     const isReplaced = podsHash(update.running, name) !== podsHash(update.next, name);
-    // A revert also deletes the workload whose place a renamed one takes.
+    // An update also deletes the workload whose place a renamed one takes.
     const replaced = old === undefined ? droppedWorkloads(update) : isReplaced ? [old] : [];
-    const replacesReadyPod = replaced.some((each) => hasReadyPod(each, update.live));
+    const [stopped] = replaced.flatMap((workload) => closedNodesOfReadyPods(workload, spec, update));
+    const cause = stopped ?? closedNodeOfSite(update.live.pods?.get(name) ?? [], spec, update.nodes);
+    if (cause === undefined) return [];
     const { kind, namespace, name: own } = wanted.ref;
-    return [{ message: `no new Pod of ${kind} ${namespace}/${own} could start, because ${cause}`, replacesReadyPod }];
+    const message = `a new Pod of ${kind} ${namespace}/${own} may find no node, because ${describe(cause)}`;
+    return [{ message, replacesReadyPod: stopped !== undefined }];
   });
   return found.find(({ replacesReadyPod }) => replacesReadyPod) ?? found[0] ?? null;
 }
@@ -59,13 +70,59 @@ function droppedWorkloads({ running, next }: UpdateAtSite): RenderedObject[] {
   return (running?.objects ?? []).filter(({ ref }) => hasPods(ref) && !staying.has(formatRef(ref)));
 }
 
-/** Just after its start, the agent may have seen neither the workload nor its Pods. */
-function hasReadyPod({ ref, object }: RenderedObject, live: LiveView): boolean {
-  if (!hasPods(ref) || isJob(ref) || replicasIn(object) === 0) return false;
+/** `next` is the spec of the Pods that replace those of the workload. */
+function closedNodesOfReadyPods({ ref, object }: RenderedObject, next: JsonObject, update: UpdateAtSite): ClosedNode[] {
+  const { live, nodes } = update;
+  if (!hasPods(ref) || isJob(ref) || replicasIn(object) === 0) return [];
   const pods = live.pods?.get(formatRef(ref));
-  if (pods !== undefined) return pods.some(({ isReady }) => isReady);
-  const workload = live.objects.get(formatRef(ref));
-  return unseenReason(live, ref) !== undefined || (workload?.verdict.health === "healthy" && workload.scaledTo !== 0);
+  if (pods === undefined) {
+    // Just after its start, the agent may have seen neither the workload nor its Pods.
+    const workload = live.objects.get(formatRef(ref));
+    const isHealthy = workload?.verdict.health === "healthy" && workload.scaledTo !== 0;
+    const mayBeReady = isHealthy || unseenReason(live, ref) !== undefined;
+    return mayBeReady ? nodes.flatMap((node) => closedBy(node.temporaryTaints, node, next, [])) : [];
+  }
+  return pods.flatMap((pod) => {
+    const node = nodes.find(({ name }) => name === pod.node);
+    if (!pod.isReady || node === undefined) return [];
+    return closedBy([...node.temporaryTaints, ...node.taints], node, next, [pod]);
+  });
+}
+
+/**
+ * Returns a node that is closed for a while, if all other nodes are closed too, or if one of the
+ * workload's Pods already waits for a node. An update would then fail for no fault of its own.
+ */
+function closedNodeOfSite(
+  pods: readonly ObservedPod[],
+  next: JsonObject,
+  nodes: readonly ClusterNode[],
+): ClosedNode | undefined {
+  const usable = nodes.filter((node) => node.isReady && closedBy(node.taints, node, next, pods).length === 0);
+  const closed = usable.flatMap((node) => closedBy(node.temporaryTaints, node, next, pods));
+  const isWaiting = pods.some(({ unscheduled }) => unscheduled !== undefined);
+  return isWaiting || closed.length === usable.length ? closed[0] : undefined;
+}
+
+/**
+ * Returns the first of these taints that a new Pod would not tolerate. Admission adds tolerations,
+ * so those of the live Pods count as well as those of the new spec.
+ */
+function closedBy(
+  taints: readonly JsonObject[],
+  { name, isReady }: ClusterNode,
+  next: JsonObject,
+  pods: readonly ObservedPod[],
+): ClosedNode[] {
+  const tolerations = [...objectsAt(next, "tolerations"), ...pods.flatMap((pod) => pod.tolerations ?? [])];
+  const [taint] = untolerated({ tolerations }, taints);
+  return isReady && taint !== undefined ? [{ name, taint: String(taint["key"]) }] : [];
+}
+
+function describe({ name, taint }: ClosedNode): string {
+  return taint === CORDON
+    ? `node ${name} is cordoned. Run \`kubectl uncordon ${name}\` at the site`
+    : `node ${name} has the taint ${taint}`;
 }
 
 /** k3s installs a HelmChart with a Job. A DaemonSet's Pods tolerate a cordon and pressure. */
@@ -78,39 +135,6 @@ function createsPods(wanted: RenderedObject, old: RenderedObject | undefined, up
   return isChanged || old === undefined || replicasIn(object) > replicasIn(old.object);
 }
 
-function whyNoNode(wanted: RenderedObject, old: RenderedObject | undefined, update: UpdateAtSite): string | null {
-  const [spec, oldSpec] = [specOf(wanted), specOf(old)];
-  if (spec["nodeName"]) return null;
-  const pods = update.live.pods?.get(formatRef(wanted.ref)) ?? [];
-  const places = update.nodes.flatMap((node) => {
-    // A taint that the running Pod does not tolerate was set after that Pod had started.
-    const later = pods.some((pod) => pod.node === node.name) ? untolerated(oldSpec, node.taints) : [];
-    const fits = mayRunOn(spec, { ...node, taints: node.taints.filter((taint) => !later.includes(taint)) });
-    const [taint] = untolerated(spec, [...node.temporaryTaints, ...later]);
-    return node.isReady && fits ? [{ name: node.name, taint }] : [];
-  });
-  const closed = places.filter(({ taint }) => taint !== undefined);
-  const users = podsWithClaimsOf(wanted, update);
-  // The agent may not read volumes, so it assumes that they are local, as those of k3s are.
-  const withVolume = closed.find(({ name }) => users.some(({ node, unscheduled }) => node === name || unscheduled));
-  const { name, taint } = (closed.length === places.length ? closed[0] : withVolume) ?? {};
-  if (taint === undefined) return null;
-  const node = closed.length === places.length ? `node ${name}` : `its volume is on node ${name}, which`;
-  const others = closed.length === places.length && update.nodes.length > 1 ? ", and no other node accepts it" : "";
-  return taint["key"] === CORDON
-    ? `${node} is cordoned${others}. Run \`kubectl uncordon ${name}\` at the site`
-    : `${node} has the taint ${taint["key"]}${others}`;
-}
-
 function specOf(workload: RenderedObject | undefined): JsonObject {
   return (workload && !isHelmChart(workload.ref) && podTemplatesOf(workload.object)[0]?.spec) || {};
-}
-
-/** Returns the live Pods that use one of the workload's claims. */
-function podsWithClaimsOf({ object }: RenderedObject, { running, live }: UpdateAtSite): ObservedPod[] {
-  const claims = mountedClaims(object);
-  return (running?.objects ?? [])
-    .filter(({ ref }) => ref.namespace === object.metadata["namespace"])
-    .filter((each) => mountedClaims(each.object).some((claim) => claims.includes(claim)))
-    .flatMap(({ ref }) => live.pods?.get(formatRef(ref)) ?? []);
 }

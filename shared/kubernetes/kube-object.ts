@@ -227,6 +227,8 @@ export interface ObservedPod {
    */
   startingSince: number | null;
   node?: string;
+  /** The tolerations without a time limit, if the Pod has any. */
+  tolerations?: readonly JsonObject[];
   /** When the kubelet accepted the Pod, in ms since 1970 on the node's clock. */
   reachedNodeAt?: number;
   /**

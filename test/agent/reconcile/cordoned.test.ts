@@ -24,6 +24,7 @@ const MIGRATION: KubeObject = {
   spec: { template: objectAt(objectAt(till("job", { restartPolicy: "Never" }), "spec"), "template") },
 };
 const CORDONED = { unschedulable: true };
+const RECREATE = { strategy: { type: "Recreate" } };
 const tainted = (key: string): JsonObject => ({ taints: [{ key, effect: "NoSchedule" }] });
 
 /** The first spec is that of the node on which the lab runs its Pods. */
@@ -61,14 +62,15 @@ it.each<[string, JsonObject[], KubeObject[], KubeObject[], RegExp]>([
   ],
   ["adds a replica", [CORDONED], [till("v1")], [till("v1", {}, { replicas: 2 })], /is cordoned/],
   ["runs an unchanged Job", [CORDONED], [MIGRATION], [MIGRATION, map("shop", "conf")], /Job shop\/migrate/],
-  ["replaces a database", [CORDONED, {}], [database("v1")], [database("v2")], /its volume is on node .* cordoned/],
+  ["replaces a database", [CORDONED, {}], [database("v1")], [database("v2")], /StatefulSet .* is cordoned/],
   [
-    "has a Pod that selects the cordoned node",
+    "stops a Pod that a device may tie to the cordoned node",
     [CORDONED, {}],
-    [till("v1")],
-    [till("v2", { nodeSelector: { place: "0" } })],
-    /no other node accepts it/,
+    [till("v1", {}, RECREATE)],
+    [till("v2", {}, RECREATE)],
+    /is cordoned/,
   ],
+  ["stops a Pod beside a node that may be too small", [tainted("repair"), {}], [till("v1")], [till("v2")], /repair/],
   ["meets a tainted spare node", [CORDONED, tainted("server")], [till("v1")], [till("v2")], /is cordoned/],
   ["meets a new taint", [tainted("repair")], [till("v1")], [till("v2")], /has the taint repair/],
   ["meets pressure", [tainted("node.kubernetes.io/pid-pressure")], [till("v1")], [till("v2")], /pid-pressure/],
@@ -85,13 +87,24 @@ it.each<[string, JsonObject[], KubeObject[], KubeObject[], RegExp]>([
 it.each<[string, JsonObject[], KubeObject[]]>([
   ["creates no Pod", [CORDONED], [till("v1"), map("shop", "conf")]],
   ["tolerates the cordon", [CORDONED], [till("v2", { tolerations: [{ operator: "Exists" }] })]],
-  ["has another node", [CORDONED, {}], [till("v2")]],
-  ["selects no node at all, and so must be judged", [CORDONED], [till("v2", { nodeSelector: { place: "7" } })]],
+  ["stops no Pod on the cordoned node", [{}, CORDONED], [till("v2")]],
+  ["adds a replica for which there is another node", [CORDONED, {}], [till("v1", {}, { replicas: 2 })]],
 ])("an update that %s does not wait", async (_, nodes, objects) => {
   const site = await labSite();
   await reach(site, "committed", 1, [till("v1")]);
   await setNodes(site, ...nodes);
   await reach(site, "committed", 2, objects);
+});
+
+it("an update does not wait for a taint that admission lets the Pods tolerate", async () => {
+  const site = await labSite();
+  await reach(site, "committed", 1, [till("v1")]);
+  const [{ metadata }] = (await site.kube.list({ apiVersion: "v1", kind: "Pod" }, {})).objects as [KubeObject];
+  const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: metadata.name, namespace: "shop" } };
+  const spec = { tolerations: [{ key: "example.com/camera", operator: "Exists", effect: "NoSchedule" }] };
+  await site.kube.apply({ ...pod, spec }, { manager: "admission", force: true, dryRun: false });
+  await setNodes(site, tainted("example.com/camera"));
+  await reach(site, "committed", 2, [till("v2")]);
 });
 
 it("a first version waits too", async () => {
