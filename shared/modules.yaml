@@ -228,6 +228,7 @@ source:
 images:
   - file-digest.ts
   - image-layout.ts
+  - image-sizes.ts
   - layer-delta.ts
   - oci.ts
   - rate-limit-text.ts

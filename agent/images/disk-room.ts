@@ -2,7 +2,6 @@
  * This is the rule for each download of an image, whether a node pulls it or the agent fetches it
  * from a mirror: the download must not bring the disk close to the kubelet's eviction of Pods.
  */
-import type { Descriptor } from "../../shared/images/oci.ts";
 
 /** k3s evicts Pods when this share of the disk is free. */
 const EVICTION_SHARE = 0.05;
@@ -10,23 +9,12 @@ const EVICTION_SHARE = 0.05;
 export const RECOVERY_SHARE = 0.15;
 const MAX_MARGIN_BYTES = 2e9;
 const MAX_UNKNOWN_BYTES = 20e9;
-/** No document of an image has its unpacked size, so the agent assumes this common ratio. */
-const USUAL_EXPANSION = 2.5;
 
 /**
  * Returns the bytes that must stay free on a disk of this size, with a margin for logs and data.
  */
 export function reserveOf(size: number): number {
   return EVICTION_SHARE * size + Math.min(EVICTION_SHARE * size, MAX_MARGIN_BYTES);
-}
-
-/**
- * Returns the bytes that these layers take on a node, which keeps them both packed and unpacked.
- */
-export function spaceOnNode(layers: readonly Descriptor[]): number {
-  const spaceOf = ({ mediaType, size }: Descriptor): number =>
-    size + size * (/(?:gzip|zstd)$/.test(mediaType) ? USUAL_EXPANSION : 1);
-  return [...new Map(layers.map((layer) => [layer.digest, spaceOf(layer)])).values()].reduce((a, b) => a + b, 0);
 }
 
 /** Returns the bytes that count for images of unknown size on a disk of this size. */

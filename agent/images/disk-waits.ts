@@ -1,5 +1,4 @@
 import type { DiskSpace } from "../observe/node-facts.ts";
-import { RECOVERY_SHARE, reserveOf } from "./disk-room.ts";
 import type { Holder, LiveHolder } from "./holder-pod.ts";
 import type { ImageState } from "./image-state.ts";
 
@@ -11,8 +10,8 @@ const FREED_PERCENT = 5;
 interface Disk {
   /** This is undefined unless the disk has just been measured. */
   space: DiskSpace | undefined;
-  /** The bytes that the download needs, or 0 if it must start however little is free. */
-  needed: number;
+  /** The bytes that must be freed before the download starts. */
+  lacking: number;
   now: number;
 }
 
@@ -35,25 +34,10 @@ interface Download {
 export class DiskWaits {
   /** The key is the name of the holder. */
   private readonly downloads = new Map<string, Download>();
-  private readonly givenUp = new Set<string>();
-
-  /**
-   * Returns true if a holder that keeps images only for a revert must not run. After disk pressure,
-   * its images may be gone, and must not fill the disk again.
-   */
-  givesUp({ name, node }: Holder, space: DiskSpace | undefined): boolean {
-    if (node.hasDiskPressure) this.givenUp.add(name);
-    else if (space && space.free >= 2 * RECOVERY_SHARE * space.size) this.givenUp.delete(name);
-    return this.givenUp.has(name);
-  }
-
-  hasGivenUp({ name }: Holder): boolean {
-    return this.givenUp.has(name);
-  }
 
   /** Returns null if the holder may run. `pod` is its Pod, if it has one. */
   check({ name, node }: Holder, pod: LiveHolder | undefined, disk: Disk): ImageState | null {
-    const { space, needed, now } = disk;
+    const { space, lacking, now } = disk;
     const free = space === undefined ? 0 : (100 * space.free) / space.size;
     const download: Download = this.downloads.get(name) ?? {
       abandoned: new Set(),
@@ -70,7 +54,6 @@ export class DiskWaits {
     }
     const isPaused = now < download.until && free < mostFree + FREED_PERCENT;
     if (!node.hasDiskPressure && !isPaused) {
-      const lacking = space === undefined || needed === 0 ? 0 : needed + reserveOf(space.size) - space.free;
       if (lacking > 0) {
         // Each change of the message causes a report, so the number is rounded up to one digit.
         const step = 10 ** Math.max(6, Math.floor(Math.log10(lacking)));
@@ -85,12 +68,16 @@ export class DiskWaits {
     return { state: "downloading", message, needsDiskSpace: true };
   }
 
+  /** Returns true during the pause after repeated disk pressure, which no clean-up would end. */
+  isPaused({ name }: Holder, now: number): boolean {
+    return now < (this.downloads.get(name)?.until ?? now);
+  }
+
   endPauses(): void {
     for (const download of this.downloads.values()) download.until = Number.NEGATIVE_INFINITY;
   }
 
   forgetAllExcept(holders: ReadonlyMap<string, Holder>): void {
     for (const name of this.downloads.keys()) if (!holders.has(name)) this.downloads.delete(name);
-    for (const name of this.givenUp) if (!holders.has(name)) this.givenUp.delete(name);
   }
 }

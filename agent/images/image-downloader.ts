@@ -3,11 +3,11 @@ import { AppError, formatError, isRefusal } from "../../shared/errors.ts";
 import { requestedWaitMs } from "../../shared/http/retry-after.ts";
 import { looksLikeAddress } from "../../shared/http/source-address.ts";
 import { repositoryOf } from "../../shared/images/image-layout.ts";
+import { spaceOnNode } from "../../shared/images/image-sizes.ts";
 import type { Layer } from "../../shared/images/oci.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { pinnedDigest } from "../../shared/render/images.ts";
 import type { OpenFile, Source } from "../../shared/source/source.ts";
-import { spaceOnNode } from "./disk-room.ts";
 import { type DownloadDeps, downloadImage, type WantedImage } from "./download-image.ts";
 import type { ImageState, MirroredImage } from "./image-state.ts";
 import { type ImageStore, nameOf } from "./image-store.ts";
@@ -26,7 +26,7 @@ export interface ImageRequest {
   isEmergency: boolean;
   /** If this is true, the download starts even if little of the disk is free. */
   isUrgent?: boolean;
-  /** The version has not started, and the node is under disk pressure, so the files must go. */
+  /** The node lacks disk space, and the site does not run this version, so the files must go. */
   isGivenUp?: boolean;
   /**
    * This is true if a holder is about to pull the image's twin. Until then, other Pods on that node
@@ -255,7 +255,7 @@ export class ImageDownloader {
     // The agent's volume is usually on the node's disk, where the node then needs room for its own
     // copy.
     const reserveFor = (layers: readonly Layer[]): number =>
-      isUrgent ? 0 : reserve() + (isNeeded ? spaceOnNode(layers) : 0);
+      isUrgent ? 0 : reserve() + (isNeeded ? layers.reduce((sum, layer) => sum + spaceOnNode(layer), 0) : 0);
     const onBadDelta = (error: AppError): void => log.warn({ words: formatError(error) }, "downloading a whole layer");
     return { store, freeSpace, reserveFor, open, onBadDelta, onProgress: () => {} };
   }

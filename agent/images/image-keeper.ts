@@ -1,4 +1,5 @@
 import type { V1ConfigMap } from "@kubernetes/client-node";
+import type { RecordedSizes } from "../../shared/images/image-sizes.ts";
 import { agentDeploymentRef } from "../../shared/kubernetes/agent-deployment.ts";
 import type { AsJson } from "../../shared/kubernetes/api-types.ts";
 import { FIELD_MANAGER, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
@@ -6,8 +7,9 @@ import type { Clock } from "../../shared/ports.ts";
 import { imagesOf } from "../../shared/render/images.ts";
 import { type Kube, KubeError, type KubeErrorClass, type Servers } from "../kube/kube.ts";
 import { type ClusterNode, clusterNode } from "../observe/nodes.ts";
+import { ballastPod, isBallast, type LiveBallast, liveBallast } from "./ballast-pod.ts";
+import { DiskCleaner } from "./disk-cleaner.ts";
 import { DiskMeter } from "./disk-meter.ts";
-import { DiskWaits } from "./disk-waits.ts";
 import {
   HOLDER_LABEL,
   type Holder,
@@ -32,9 +34,10 @@ import {
   worstOf,
 } from "./image-state.ts";
 import type { WorkloadImages } from "./needed-images.ts";
+import { NodeDisks } from "./node-disks.ts";
 import type { RegistryProbe } from "./registry-probe.ts";
 import type { SiteMirror } from "./site-mirror.ts";
-import { neededSpace } from "./space-needs.ts";
+import { type NodeImages, sizesFrom } from "./space-needs.ts";
 
 /** A revision whose images should be on the nodes. */
 export interface WantedImages {
@@ -42,6 +45,7 @@ export interface WantedImages {
   key: string;
   bundle: string;
   workloads: readonly WorkloadImages[];
+  sizes: RecordedSizes;
   /**
    * This is true if the revision has not started. Its images are given up when the disk is too
    * full.
@@ -51,7 +55,7 @@ export interface WantedImages {
   isEmergency?: boolean;
   /** If this is true, the download starts even if little of the disk is free. */
   isUrgent?: boolean;
-  /** The images are kept only for a revert, and are given up under disk pressure. */
+  /** The images are kept only for a revert, and are given up when the disk is too full. */
   isSpare?: boolean;
 }
 
@@ -60,9 +64,17 @@ export interface ImageKeeperDeps {
   clock: Pick<Clock, "monotonic">;
   /** Name of the agent's own Deployment. */
   deployment: string;
+  /** The node on which the agent runs, and has its volume. */
+  ownNode: string | undefined;
   mirror: Pick<SiteMirror, "want" | "stateOf" | "layersOf" | "wasAskedFor">;
-  registries: Pick<RegistryProbe, "answerFor" | "hasProxy" | "layersOf" | "forgetLayers">;
+  registries: Pick<RegistryProbe, "answerFor" | "hasProxy">;
 }
+
+type PlannedImages = WantedImages & {
+  holders: readonly Holder[];
+  /** These holders of a spare revision must not run, because their nodes need the room. */
+  givenUp: readonly Holder[];
+};
 
 const POD = { apiVersion: "v1", kind: "Pod" };
 const APPLY = { manager: FIELD_MANAGER, force: true, dryRun: false };
@@ -78,14 +90,14 @@ const TEMPORARY: ReadonlySet<KubeErrorClass> = new Set(["unreachable", "throttle
 export class ImageKeeper {
   private readonly deps: ImageKeeperDeps;
   private live: LiveHolder[] = [];
+  private ballasts: LiveBallast[] = [];
   /** UIDs of the holders for which this process has applied the ConfigMap and the pull secrets. */
   private complete = new Set<string>();
   /** Namespaces in which a holder can have a ConfigMap. */
   private readonly withConfigMaps = new Set<string>();
   private readonly meter: DiskMeter;
-  private readonly diskWaits = new DiskWaits();
-  /** The bytes that each running download is known to take, by the name of its holder. */
-  private readonly downloads = new Map<string, { node: string; bytes: number }>();
+  private readonly disks: NodeDisks;
+  private readonly cleaner = new DiskCleaner();
   /** The keys of the revisions that wait for disk space, and of those that a person has let go. */
   private waitingForDisk: readonly string[] = [];
   private requested: readonly string[] = [];
@@ -93,12 +105,13 @@ export class ImageKeeper {
   constructor(deps: ImageKeeperDeps) {
     this.deps = deps;
     this.meter = new DiskMeter(deps.kube, deps.clock);
+    this.disks = new NodeDisks(this.meter, deps.clock);
   }
 
   /** Lets the downloads that wait for disk space start, because a person has asked for that. */
   endDiskWaits(): void {
     this.requested = [...new Set([...this.requested, ...this.waitingForDisk])];
-    this.diskWaits.endPauses();
+    this.disks.endPauses();
   }
 
   /**
@@ -109,7 +122,9 @@ export class ImageKeeper {
     const cluster = await this.readCluster().catch(unprotected);
     if ("state" in cluster) return new Map(wanted.map(({ key }) => [key, cluster]));
     const { nodes, agentImage } = cluster;
-    const used = [...wanted.flatMap(({ workloads }) => workloads), ...this.live].map(({ namespace }) => namespace);
+    const used = [...wanted.flatMap(({ workloads }) => workloads), ...this.live, ...this.ballasts].map(
+      ({ namespace }) => namespace,
+    );
     const closed = await this.listHolders([...namespaces, ...used]);
     const formOf = (namespace: string, node: ClusterNode): HolderForm => {
       if (!this.withConfigMaps.has(namespace) || !hasPrograms(node.platform)) return "busybox";
@@ -118,12 +133,18 @@ export class ImageKeeper {
     };
     const hasPressure = nodes.some(({ hasDiskPressure }) => hasDiskPressure);
     this.requested = this.requested.filter((key) => !hasPressure && wanted.some((revision) => revision.key === key));
-    if (!wanted.some(({ isNext }) => isNext)) this.deps.registries.forgetLayers();
-    const planned = wanted.map((revision) => ({
-      ...revision,
-      isUrgent: revision.isUrgent === true || this.requested.includes(revision.key),
-      holders: holdersFor(revision.bundle, revision.workloads, nodes, agentImage, formOf),
-    }));
+    const onNodes: NodeImages = { live: this.live, sizesOf: sizesFrom(wanted, this.deps.mirror) };
+    const planned: PlannedImages[] = [];
+    for (const revision of wanted) {
+      const all = holdersFor(revision.bundle, revision.workloads, nodes, agentImage, formOf);
+      const givenUp: Holder[] = [];
+      for (const holder of revision.isSpare ? all : []) {
+        const isCramped = this.cleaner.needsSpareImages(holder.node.name);
+        if (await this.disks.givesUp(holder, onNodes, isCramped)) givenUp.push(holder);
+      }
+      const isUrgent = revision.isUrgent === true || this.requested.includes(revision.key);
+      planned.push({ ...revision, isUrgent, holders: all.filter((holder) => !givenUp.includes(holder)), givenUp });
+    }
     this.wantFromMirror(planned);
     const revisions = planned.map((revision) => ({
       ...revision,
@@ -132,25 +153,30 @@ export class ImageKeeper {
     const holders = new Map(revisions.flatMap((revision) => revision.holders.map((holder) => [holder.name, holder])));
     const namesOf = (matches: (revision: WantedImages) => boolean): Set<string> =>
       new Set(revisions.filter(matches).flatMap((revision) => revision.holders.map(({ name }) => name)));
-    const [needed, urgent] = [namesOf(({ isSpare }) => !isSpare), namesOf(({ isUrgent }) => isUrgent === true)];
+    const urgent = namesOf(({ isUrgent }) => isUrgent === true);
     const kept = namesOf(({ isNext }) => !isNext);
-    this.diskWaits.forgetAllExcept(holders);
-    for (const name of this.downloads.keys()) {
-      const holder = holders.get(name);
-      if (holder === undefined || missingImages(holder, this.live).length === 0) this.downloads.delete(name);
-    }
+    const spares = planned.flatMap((revision) => (revision.isSpare ? [...revision.holders, ...revision.givenUp] : []));
+    this.disks.forgetAllExcept(holders, spares, this.live);
 
     const states = new Map<string, ImageState>();
     const active: Holder[] = [];
+    const cramped: Holder[] = [];
     for (const holder of holders.values()) {
-      if (!needed.has(holder.name) && (await this.givesUp(holder))) continue;
+      const ofMirror = this.checkMirror(holder, kept);
       const obstacle =
-        this.checkMirror(holder, kept) ??
+        ofMirror ??
         closed.get(holder.namespace) ??
-        (await this.checkDisk(holder, kept, urgent.has(holder.name)));
+        (await this.disks.check(holder, onNodes, { kept, isUrgent: urgent.has(holder.name) }));
       if (obstacle === null) active.push(holder);
+      else if (obstacle.needsDiskSpace) {
+        // The agent's own download needs room on the agent's node, whichever node wants the image.
+        const ownNode = ofMirror && nodes.find(({ name }) => name === this.deps.ownNode);
+        cramped.push({ ...holder, node: ownNode ?? holder.node });
+      }
       states.set(holder.name, obstacle ?? (await this.apply(holder).catch(unprotected)));
     }
+    const waiting = new Set(cramped.map(({ name }) => name));
+    for (const [name, state] of await this.makeRoom(cramped, states)) states.set(name, state);
     for (const { name, namespace, uid } of surplusHolders(active, this.live)) {
       await this.deps.kube.remove({ ...POD, namespace, name }, { uid, propagation: "Background" }).catch(unprotected);
     }
@@ -162,7 +188,47 @@ export class ImageKeeper {
         worstOf(revision.holders.filter(counts).flatMap(({ name }) => states.get(name) ?? [])),
       ]),
     );
-    this.waitingForDisk = [...result].flatMap(([key, { needsDiskSpace }]) => (needsDiskSpace ? key : []));
+    this.waitingForDisk = revisions.flatMap(({ key, holders: own }) =>
+      own.some(({ name }) => waiting.has(name)) ? key : [],
+    );
+    return result;
+  }
+
+  /**
+   * Gets unused images deleted on the nodes of these holders, whose downloads lack disk space.
+   * Returns their new states.
+   */
+  private async makeRoom(
+    cramped: readonly Holder[],
+    states: ReadonlyMap<string, ImageState>,
+  ): Promise<Map<string, ImageState>> {
+    const { kube, clock } = this.deps;
+    // Under disk pressure, the kubelet deletes all unused images by itself.
+    const cleanable = cramped.filter(
+      (holder) => holder.node.isReady && !holder.node.hasDiskPressure && !this.disks.isPaused(holder),
+    );
+    const byNode = Map.groupBy(cleanable, ({ node }) => node.name);
+    this.cleaner.forgetAllExcept(byNode);
+    const result = new Map<string, ImageState>();
+    const staying: LiveBallast[] = [];
+    for (const [name, holders] of byNode) {
+      const [holder] = holders as [Holder];
+      const ballast = this.ballasts.find(({ node }) => node === name);
+      const space = await this.meter.diskOf(holder.node);
+      const step = this.cleaner.step(name, ballast, space?.free ?? 0, clock.monotonic());
+      if (step === "keep" && ballast !== undefined) staying.push(ballast);
+      if (step === "start") {
+        await kube.apply(ballastPod(holder), APPLY).then(
+          () => this.cleaner.onStart(name, null),
+          (error: unknown) => this.cleaner.onStart(name, unprotected(error).message),
+        );
+      }
+      for (const each of holders)
+        result.set(each.name, this.cleaner.explain(name, states.get(each.name) as ImageState));
+    }
+    for (const { name, namespace, uid } of this.ballasts.filter((ballast) => !staying.includes(ballast))) {
+      await kube.remove({ ...POD, namespace, name }, { uid, propagation: "Background" }).catch(unprotected);
+    }
     return result;
   }
 
@@ -198,7 +264,10 @@ export class ImageKeeper {
       }
     }
     const before = new Map(this.live.map((pod) => [pod.uid, pod]));
-    this.live = pods.map((pod) => liveHolder(pod, before.get(String(pod.metadata["uid"])), clock.monotonic()));
+    this.ballasts = pods.filter(isBallast).map(liveBallast);
+    this.live = pods
+      .filter((pod) => !isBallast(pod))
+      .map((pod) => liveHolder(pod, before.get(String(pod.metadata["uid"])), clock.monotonic()));
     this.complete = new Set(this.live.map(({ uid }) => uid).filter((uid) => this.complete.has(uid)));
     return closed;
   }
@@ -217,21 +286,22 @@ export class ImageKeeper {
       .then(() => this.withConfigMaps.add(namespace), unprotected);
   }
 
-  private wantFromMirror(revisions: readonly (WantedImages & { holders: readonly Holder[] })[]): void {
-    const requests = revisions.flatMap(({ holders, isEmergency = false, isNext, isUrgent, isSpare }) =>
-      holders
+  private wantFromMirror(revisions: readonly PlannedImages[]): void {
+    const requests = revisions.flatMap(({ holders, givenUp, isEmergency = false, isNext, isUrgent, isSpare }) =>
+      [...holders, ...givenUp]
         .filter(({ node }) => node.asksAgent)
         .flatMap((holder) => {
           const missing = missingImages(holder, this.live);
           const { name, platform, isReady, hasDiskPressure } = holder.node;
+          const isGivenUp = isNext ? hasDiskPressure : givenUp.includes(holder);
           const twinsDue = new Set(this.live.flatMap((pod) => (isReady && pod.node === name ? pod.twinsDue : [])));
           return holder.images.map((image) => ({
             image,
             platform,
             isEmergency,
-            isNeeded: missing.includes(image),
+            isNeeded: missing.includes(image) && !givenUp.includes(holder),
             ...((isUrgent || (!isNext && !isSpare && missing.includes(image))) && { isUrgent: true }),
-            ...(isNext && hasDiskPressure && { isGivenUp: true }),
+            ...(isGivenUp && { isGivenUp }),
             ...(twinsDue.has(image) && { isTwinDue: true }),
           }));
         }),
@@ -260,37 +330,6 @@ export class ImageKeeper {
     const sources = missingImages(holder, this.live).map((image) => this.sourceOf(holder, image));
     const states = sources.flatMap((source) => (source.at === "mirror" ? [source.state] : []));
     return states.length === 0 ? null : worstOf(states);
-  }
-
-  /**
-   * Returns null if the holder may run. `kept` has the names of the holders of versions that have
-   * started.
-   */
-  private async checkDisk(holder: Holder, kept: ReadonlySet<string>, isUrgent: boolean): Promise<ImageState | null> {
-    const { name, node } = holder;
-    const keeping = this.live.filter((pod) => kept.has(pod.name));
-    if (kept.has(name) || missingImages(holder, keeping).length === 0) return null;
-    const pod = this.live.find((each) => each.name === name && !each.isDeleting);
-    // The free space decides only whether a download starts.
-    const space = pod === undefined && !node.hasDiskPressure ? await this.meter.diskOf(node) : undefined;
-    const { mirror, registries, clock } = this.deps;
-    const layersOf = (image: string) =>
-      mirror.layersOf({ image, platform: node.platform }) ?? registries.layersOf(image, node.platform);
-    const own =
-      space === undefined || isUrgent ? { known: 0, assumed: 0 } : neededSpace(holder, this.live, space, layersOf);
-    if (own === null) return { state: "downloading", message: "checking the size of the images" };
-    const others = [...this.downloads].filter(([other, each]) => other !== name && each.node === node.name);
-    const bytes = own.known + own.assumed;
-    const needed = bytes === 0 ? 0 : others.reduce((sum, [, each]) => sum + each.bytes, bytes);
-    const wait = this.diskWaits.check(holder, pod, { space, needed, now: clock.monotonic() });
-    if (wait !== null) this.downloads.delete(name);
-    else if (space !== undefined) this.downloads.set(name, { node: node.name, bytes: own.known });
-    return wait;
-  }
-
-  private async givesUp(holder: Holder): Promise<boolean> {
-    const space = this.diskWaits.hasGivenUp(holder) ? await this.meter.diskOf(holder.node) : undefined;
-    return this.diskWaits.givesUp(holder, space);
   }
 
   private async apply(holder: Holder): Promise<ImageState> {

@@ -1,10 +1,9 @@
 import { AppError } from "../../shared/errors.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
 import { retryAfterOf } from "../../shared/http/retry-after.ts";
-import type { Descriptor } from "../../shared/images/oci.ts";
+import { repositoryOf } from "../../shared/images/image-layout.ts";
 import type { Clock } from "../../shared/ports.ts";
 import type { SiteConnector } from "../network/site-connector.ts";
-import { readLayers, registryOf } from "./registry-layers.ts";
 
 /** A result is kept for as long as the kubelet's longest pause between two pulls. */
 const VALID_MS = 300_000;
@@ -12,14 +11,12 @@ const VALID_MS = 300_000;
 export type RegistryAnswer = "answers" | "limits" | "silent";
 
 /**
- * Asks a registry how large an image is, and whether it is unreachable or refuses a login.
- * containerd 2 reports neither after it has asked the agent. The probe sends no credentials, and
- * reads no layers.
+ * Finds out whether a registry is unreachable or refuses a login. containerd 2 reports neither after
+ * it has asked the agent. The probe sends no credentials, and reads no image.
  */
 export class RegistryProbe {
   private readonly clock: Pick<Clock, "monotonic">;
   private readonly connector: SiteConnector;
-  private readonly layers = new Map<string, { layers?: readonly Descriptor[] | null; until: number }>();
   /** The key is the address of the registry. */
   private readonly results = new Map<string, { answer: RegistryAnswer | null; until: number }>();
 
@@ -37,7 +34,7 @@ export class RegistryProbe {
    * probe if one is due.
    */
   answerFor(image: string): RegistryAnswer | null {
-    const { origin } = registryOf(image);
+    const origin = registryOf(image);
     const now = this.clock.monotonic();
     const result = this.results.get(origin) ?? { answer: null, until: now };
     if (result.until <= now) {
@@ -48,21 +45,12 @@ export class RegistryProbe {
     }
     return result.answer;
   }
+}
 
-  /** Returns undefined before the registry's first answer, and null if it has not told the size. */
-  layersOf(image: string, platform: string): readonly Descriptor[] | null | undefined {
-    const [key, now] = [`${image} ${platform}`, this.clock.monotonic()];
-    const known = this.layers.get(key) ?? { until: now };
-    if (known.layers == null && known.until <= now) {
-      this.layers.set(key, Object.assign(known, { until: now + VALID_MS }));
-      void readLayers(image, platform, this.connector).then((layers) => Object.assign(known, { layers }));
-    }
-    return known.layers;
-  }
-
-  forgetLayers(): void {
-    this.layers.clear();
-  }
+/** Returns the address of an image's registry. */
+function registryOf(image: string): string {
+  const [, host = "docker.io"] = /^([^/]*[.:][^/]*|localhost)\//.exec(repositoryOf(image)) ?? [];
+  return host === "docker.io" ? "https://registry-1.docker.io" : `https://${host}`;
 }
 
 async function probe(origin: string, connector: SiteConnector): Promise<{ answer: RegistryAnswer; waitMs?: number }> {

@@ -1,36 +1,53 @@
-import { repositoryOf } from "../../shared/images/image-layout.ts";
-import type { Descriptor } from "../../shared/images/oci.ts";
-import type { DiskSpace } from "../observe/node-facts.ts";
-import { assumedSpace, reserveOf, spaceOnNode } from "./disk-room.ts";
+import {
+  type LayerSizes,
+  layerSizes,
+  type RecordedSizes,
+  recordedLayerSizes,
+} from "../../shared/images/image-sizes.ts";
+import { pinnedDigest } from "../../shared/render/images.ts";
+import { assumedSpace } from "./disk-room.ts";
 import type { Holder, LiveHolder } from "./holder-pod.ts";
 import { missingImages } from "./image-state.ts";
+import type { SiteMirror } from "./site-mirror.ts";
 
-/** With this much room, no image is too large, and the registry is not asked for its size. */
-const AMPLE_BYTES = 100e9;
+/** What the agent knows about the images on the nodes. */
+export interface NodeImages {
+  live: readonly LiveHolder[];
+  /** Returns undefined if the size of the image is unknown. */
+  sizesOf(image: string, platform: string): LayerSizes | undefined;
+}
+
+/** Looks a size up in the agent's copy of the image, and else in what the releases have recorded. */
+export function sizesFrom(
+  revisions: readonly { sizes: RecordedSizes }[],
+  mirror: Pick<SiteMirror, "layersOf">,
+): NodeImages["sizesOf"] {
+  return (image, platform) => {
+    const layers = mirror.layersOf({ image, platform });
+    if (layers !== undefined) return layerSizes(layers);
+    const digest = pinnedDigest(image) ?? "";
+    return revisions.map(({ sizes }) => recordedLayerSizes(sizes, digest, platform)).find((found) => found);
+  };
+}
 
 /**
- * Returns the bytes that a holder's download takes on its node, or null while a size is being
- * asked for. `layersOf` answers like `RegistryProbe.layersOf`.
+ * Returns the bytes that a holder's download takes on its node, whose disk has `diskSize` bytes.
+ * `assumed` stands in for images of unknown size.
  */
 export function neededSpace(
   holder: Holder,
-  live: readonly LiveHolder[],
-  { free, size }: DiskSpace,
-  layersOf: (image: string) => readonly Descriptor[] | null | undefined,
-): { known: number; assumed: number } | null {
-  if (free - reserveOf(size) >= AMPLE_BYTES) return { known: 0, assumed: 0 };
-  const missing = missingImages(holder, live);
-  const wanted = missing.map(layersOf);
-  if (wanted.includes(undefined)) return null;
-  const assumed = wanted.includes(null) ? assumedSpace(size) : 0;
-  const layers = wanted.flatMap((each) => each ?? []);
-  if (spaceOnNode(layers) + assumed + reserveOf(size) <= free) return { known: spaceOnNode(layers), assumed };
-  // The node may have most of the layers already, from an earlier version of the same image.
-  const present = live
-    .flatMap((pod) => (pod.node === holder.node.name ? pod.pulled : []))
-    .filter((image) => missing.some((each) => repositoryOf(each) === repositoryOf(image)))
-    .map(layersOf);
-  if (present.includes(undefined)) return null;
-  const digests = new Set(present.flatMap((each) => each ?? []).map(({ digest }) => digest));
-  return { known: spaceOnNode(layers.filter(({ digest }) => !digests.has(digest))), assumed };
+  { live, sizesOf }: NodeImages,
+  diskSize: number,
+): { known: number; assumed: number } {
+  const { name, platform } = holder.node;
+  const wanted = missingImages(holder, live).map((image) => sizesOf(image, platform));
+  const layers = new Map(wanted.flatMap((sizes) => [...(sizes ?? [])]));
+  // The node often has most of the layers already, from an earlier version of the same image.
+  for (const image of live.flatMap((pod) => (pod.node === name ? pod.pulled : []))) {
+    for (const id of sizesOf(image, platform)?.keys() ?? []) layers.delete(id);
+  }
+  return {
+    known: layers.values().reduce((sum, bytes) => sum + bytes, 0),
+    assumed: wanted.includes(undefined) ? assumedSpace(diskSize) : 0,
+  };
 }

@@ -414,7 +414,13 @@ export class Agent {
     const { dataDir, images: limits = {} } = this.config;
     const mirror = new SiteMirror({ ...this.site, dataDir, limits, onChange: () => loop.wake() });
     const registries = new RegistryProbe(this.site.clock, this.site.connector);
-    const keeper = new ImageKeeper({ ...this.site, deployment, mirror, registries });
+    const keeper = new ImageKeeper({
+      ...this.site,
+      deployment,
+      ownNode: process.env["SKERRY_NODE"],
+      mirror,
+      registries,
+    });
     const loop: ImageLoop = new ImageLoop({ ...this.site, keeper, onChange: this.wake });
     return { mirror, keeper, loop };
   }

@@ -4,7 +4,7 @@ import type { BundleImageState } from "../hub-link/report.ts";
 import type { WantedImages } from "../images/image-keeper.ts";
 import type { ImageLoop } from "../images/image-loop.ts";
 import { type ImageState, isMissing, PRESENT } from "../images/image-state.ts";
-import { neededImages, type WorkloadImages } from "../images/needed-images.ts";
+import { neededImages } from "../images/needed-images.ts";
 import { type RevisionKey, revisionKey } from "../sources/rendered-bundles.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { BundleState } from "../store/store.ts";
@@ -22,6 +22,8 @@ interface BundleImagesDeps {
   recordEvent(event: EventDraft): void;
 }
 
+type RevisionImages = Pick<WantedImages, "workloads" | "sizes">;
+
 const UNCHECKED: ImageState = { state: "downloading", message: "checking which images the nodes have" };
 
 /**
@@ -31,8 +33,8 @@ const UNCHECKED: ImageState = { state: "downloading", message: "checking which i
 export class BundleImages {
   private readonly bundle: string;
   private readonly deps: BundleImagesDeps;
-  /** The workloads are cached by revision, so that the previous revision need not stay rendered. */
-  private readonly workloads = new Map<string, readonly WorkloadImages[]>();
+  /** The images are cached by revision, so that the previous revision need not stay rendered. */
+  private readonly images = new Map<string, RevisionImages>();
   private next: readonly DesiredState[] = [];
   private refusedDigests: readonly string[] = [];
 
@@ -43,7 +45,7 @@ export class BundleImages {
 
   stateOf(revision: RevisionKey, trust: Trust): ImageState {
     const { imageLoop } = this.deps;
-    if (imageLoop === undefined || this.workloadsOf(revision, trust).length === 0) return PRESENT;
+    if (imageLoop === undefined || this.imagesOf(revision, trust).workloads.length === 0) return PRESENT;
     return imageLoop.stateOf(revisionKey(revision)) ?? UNCHECKED;
   }
 
@@ -71,14 +73,13 @@ export class BundleImages {
     const wanted = [...kept, ...this.next].map((revision, index) => ({
       key: revisionKey(revision),
       bundle: this.bundle,
-      workloads: this.workloadsOf(revision, trust),
+      ...this.imagesOf(revision, trust),
       isNext: index >= kept.length,
       isEmergency: this.next[index - kept.length]?.isEmergency === true,
       isSpare: index < kept.length && isSpare(revision),
       isUrgent: index >= kept.length && isUrgent(revision as DesiredState, state),
     }));
-    for (const known of this.workloads.keys())
-      if (!wanted.some(({ key }) => key === known)) this.workloads.delete(known);
+    for (const known of this.images.keys()) if (!wanted.some(({ key }) => key === known)) this.images.delete(known);
 
     const describe = (revision: RevisionKey): BundleImageState => ({
       bundle: this.bundle,
@@ -123,13 +124,13 @@ export class BundleImages {
     this.refusedDigests = refused.map(({ digest }) => digest);
   }
 
-  private workloadsOf(revision: RevisionKey, trust: Trust): readonly WorkloadImages[] {
-    const known = this.workloads.get(revisionKey(revision));
+  private imagesOf(revision: RevisionKey, trust: Trust): RevisionImages {
+    const known = this.images.get(revisionKey(revision));
     if (known !== undefined) return known;
     const content = this.deps.resolver.content(revision, trust);
-    if (content === null || "renderError" in content) return [];
-    const workloads = neededImages(content.rendered);
-    this.workloads.set(revisionKey(revision), workloads);
-    return workloads;
+    if (content === null || "renderError" in content) return { workloads: [], sizes: {} };
+    const images = { workloads: neededImages(content.rendered), sizes: content.manifest.source.inputs };
+    this.images.set(revisionKey(revision), images);
+    return images;
   }
 }

@@ -5,6 +5,7 @@ import { delegationFor, type RootDocument } from "../../shared/documents/root.ts
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { schemaError, validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
+import { sizesOf } from "../../shared/images/image-sizes.ts";
 import type { Overlay } from "../../shared/render/overlays.ts";
 import { allVariables } from "../../shared/render/secret-variables.ts";
 import type { SignedHistory } from "../git/bundle-history.ts";
@@ -121,7 +122,8 @@ export async function tryBuild(
   const source = { ...bundle.source, version: version ?? bundle.source.version };
   errors.add(bundle.faults);
   const delegation = await errors.attempt(() => requireDelegation(root, source.name, source.where("/name")), null);
-  const pinned = pinImages(bundle.files, await errors.attempt(() => readLock(folder), NO_LOCK));
+  const lock = await errors.attempt(() => readLock(folder), NO_LOCK);
+  const pinned = pinImages(bundle.files, lock);
   errors.add(pinned.faults);
   const { open, encrypted, minAgent } = await separateSecrets(bundle.folder, source, pinned.files, errors);
   // The Kubernetes schemas are large, so they are loaded only for a build.
@@ -207,6 +209,9 @@ export async function tryBuild(
   const objects = files.map(({ object }) => object);
   const needsHubCheck = checked !== null && (await mayCutLink(repository, objects, history.versions));
   const { commit } = repository;
+  // The sizes count as inputs, because they say nothing about the content, and make no new version.
+  const digests = rendered.images.map(({ digest }) => digest);
+  const inputs = { ...bundle.inputs, ...sizesOf(lock.sizes, digests) };
   const manifest: BundleManifest = {
     fleet: root.fleet,
     version: source.version,
@@ -215,7 +220,7 @@ export async function tryBuild(
     ...policy,
     ...(needsHubCheck ? checked : {}),
     images: rendered.images,
-    source: { repo: repositoryName(repository.origin), commit, path: folder.path, inputs: bundle.inputs },
+    source: { repo: repositoryName(repository.origin), commit, path: folder.path, inputs },
     files: files.map(({ path, bytes }) => ({ path, sha256: sha256Hex(bytes), size: bytes.byteLength })),
   };
   // Without this condition, a bundle whose files have errors would also be reported as having no
@@ -259,7 +264,7 @@ function withDefaults(files: readonly ObjectFile[], source: BundleSource, overla
 /** These results stand in for a part with errors, so that the other parts can still be checked. */
 const NOT_RENDERED = { images: [], faults: [], warnings: [], needed: null };
 const NO_DELEGATION = { pattern: "*", keys: [], threshold: 1, epoch: 1, namespaces: ["*"], kinds: [] };
-const NO_LOCK = { file: "lock.yaml", images: {}, charts: {}, where: () => "lock.yaml" };
+const NO_LOCK = { file: "lock.yaml", images: {}, sizes: {}, charts: {}, where: () => "lock.yaml" };
 const NO_POSITION: ReturnType<typeof positionInHistory> = { epoch: 1, seq: 1, floor: [1, 1], prev: null };
 
 /** Encrypted Secrets come from `secrets` in bundle.yaml, and from among the objects themselves. */

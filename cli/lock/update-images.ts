@@ -13,6 +13,7 @@ import { withDetails } from "../error-details.ts";
 import { filesAt, readCommittedText, readTexts } from "../git/repository.ts";
 import { lineOf, listTags, movesByPolicy, movesToImage, type TagMoves, withoutName } from "./move-tags.ts";
 import { resolveAll } from "./update-lock.ts";
+import { updatedSizes } from "./update-sizes.ts";
 
 type Env = CliContext["env"];
 type Moves = TagMoves["moves"];
@@ -21,15 +22,16 @@ type Moves = TagMoves["moves"];
 const IMAGE_VALUE = /(?<=(?:^|[\s{,"'])image["']?:\s*["']?)[^\s"',{}]+/gm;
 
 /**
- * Sets the images of `--image` and of the tag policies, and adds missing digests to the lock. Other
- * digests are kept, so that a moved tag does not change a release.
+ * Sets the images of `--image` and of the tag policies, and adds missing digests and sizes to the lock.
+ * Other digests are kept, so that a moved tag does not change a release.
  */
 export async function updateImages(
   start: Draft,
   named: readonly string[],
-  { env, printNotes }: Pick<CliContext, "env" | "printNotes">,
+  context: Pick<CliContext, "env" | "printNotes">,
   digests: ReadonlyMap<string, string> = new Map(),
 ): Promise<Draft> {
+  const { env, printNotes } = context;
   let draft = start;
   let bundle = await readBundle(draft);
   const changes = [
@@ -44,7 +46,7 @@ export async function updateImages(
       bundle = await readBundle(draft);
     }
   }
-  return withLock(draft, bundle, named, env, digests);
+  return withLock(draft, bundle, named, context, digests);
 }
 
 /** A `tag` that an earlier `--image` wrote would silently hide the image of a new commit. */
@@ -161,7 +163,7 @@ async function withLock(
   draft: Draft,
   { files }: ParsedBundle,
   named: readonly string[],
-  env: Env,
+  context: Pick<CliContext, "env" | "printNotes">,
   digests: ReadonlyMap<string, string>,
 ): Promise<Draft> {
   const lock = await readLock(draft);
@@ -169,11 +171,13 @@ async function withLock(
   const isAsked = (image: string) =>
     named.some((other) => isSameRepository(other, image) && splitImage(other).tag === splitImage(image).tag);
   const missing = unpinned.filter(({ image }) => lock.images[image] === undefined || isAsked(image));
-  if (missing.length === 0) return draft;
   const kept = [...digests, ...Object.entries(lock.images)].filter(([image]) =>
     unpinned.some((used) => used.image === image),
   );
   const unknown = missing.filter(({ image }) => !digests.has(image));
-  const resolved = await resolveAll(new Map(unknown.map(({ image, where }) => [image, where])), env);
-  return withFile(draft, lock.file, formatLock({ ...lock, images: { ...Object.fromEntries(kept), ...resolved } }));
+  const resolved = await resolveAll(new Map(unknown.map(({ image, where }) => [image, where])), context.env);
+  const images = missing.length === 0 ? lock.images : { ...Object.fromEntries(kept), ...resolved };
+  const sizes = await updatedSizes(files, { ...lock, images }, Object.keys(resolved), context);
+  if (missing.length === 0 && Object.keys(sizes).every((key) => key in lock.sizes)) return draft;
+  return withFile(draft, lock.file, formatLock({ ...lock, images, sizes }));
 }

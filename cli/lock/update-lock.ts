@@ -1,29 +1,26 @@
 import { join } from "node:path";
-import type { Journal } from "../../shared/ports.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { readBundle } from "../build/build-bundle.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { formatLock, readLock, unpinnedImages } from "../build/images/lock-file.ts";
 import { RegistryClient } from "../build/images/registry-client.ts";
 import { type Draft, openDraft, saveDraft } from "../checkout/draft.ts";
+import type { CliContext } from "../context.ts";
 import { withDetails } from "../error-details.ts";
 import type { Repository } from "../git/repository.ts";
 import { writeWhole } from "../sign/signed-files.ts";
 import { withBundleYaml } from "./first-bundle-yaml.ts";
 import { lockCharts, type Refresh } from "./update-charts.ts";
 import { lockRepositories } from "./update-repositories.ts";
+import { updatedSizes } from "./update-sizes.ts";
 
 /**
  * Downloads charts and repositories, resolves every image without a digest, and writes `lock.yaml`.
  * If anything fails, nothing is written. Uncommitted manifests are read too, so that one commit can
  * contain both the manifests and the lock. Returns a line for each change.
  */
-export async function updateLock(
-  repository: Repository,
-  path: string,
-  env: Readonly<Record<string, string | undefined>>,
-  journal: Journal,
-): Promise<string[]> {
+export async function updateLock(context: CliContext, repository: Repository, path: string): Promise<string[]> {
+  const { env, journal } = context;
   // The first release writes bundle.yaml, because some of its lines depend on the hub.
   const opened = { ...(await withBundleYaml(await openDraft(repository, path))), edits: new Map() };
   const { draft: folder, charts, commits } = await lockSources(opened, "all", env);
@@ -31,9 +28,10 @@ export async function updateLock(
   if (faults.length > 0) throw combineErrors(faults);
   const before = await readLock(folder);
   const images = await resolveAll(new Map(unpinnedImages(files).map(({ image, where }) => [image, where])), env);
+  const sizes = await updatedSizes(files, { ...before, images }, Object.keys(images), context);
   await saveDraft(folder, journal);
   journal("lock.write", "before");
-  await writeWhole(join(repository.folder, before.file), formatLock({ ...before, images }));
+  await writeWhole(join(repository.folder, before.file), formatLock({ ...before, images, sizes }));
   journal("lock.write", "after");
   return [...charts, ...commits, ...changesBetween(before.images, images)];
 }

@@ -141,7 +141,7 @@ const manifestShape = z.strictObject({
     repo: z.string(),
     commit: textPattern("must be a Git commit id", /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/),
     path: z.string(),
-    /** Versions of the tools that the build used, by name. */
+    /** The versions of tools and the commits that the build used, and the sizes of the images. */
     inputs: z.record(z.string(), z.string()),
   }),
   minAgent: z.optional(comparableVersion),

@@ -30,6 +30,8 @@ export interface Release {
   bundle?: object;
   /** More keys of the rollout file. With `false`, the version is only published. */
   rollout?: object | false;
+  /** Runs `skerry bundle lock` first, which records the sizes of the images that have only a tag. */
+  locks?: boolean;
   /** A folder to publish to, instead of Git. */
   to?: string;
 }
@@ -149,13 +151,14 @@ export class Fleet {
   private async publish(
     source: { name: string; version: string },
     signers: readonly Author[],
-    { bundle, rollout, to }: Release,
+    { bundle, rollout, locks, to }: Release,
   ): Promise<void> {
     const { name, version } = source;
     this.put(
       `bundles/${name}/bundle.yaml`,
       stringify({ ...source, health: { holdFor: "2s", deadline: "5m" }, ...bundle }),
     );
+    if (locks) await this.skerry("bundle", "lock", `bundles/${name}`);
     await this.commit(`${name} ${version}`);
     await this.skerry("bundle", "build", `bundles/${name}`);
     for (const signer of signers) await this.skerry("bundle", "sign", `${name}@${version}`, "--key", this.key(signer));

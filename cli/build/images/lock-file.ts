@@ -3,6 +3,7 @@ import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { imageDigest, textPattern } from "../../../shared/documents/schema-types.ts";
 import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { LAYER_LIST, type RecordedSizes } from "../../../shared/images/image-sizes.ts";
 import { isJsonObject, type Json, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { imagesOf, pinnedDigest } from "../../../shared/render/images.ts";
 import { readYamlWithLines } from "../../../shared/yaml/read-yaml.ts";
@@ -35,16 +36,18 @@ export type LockedCommit = z.infer<typeof lockedCommit>;
 const lockFile = z.strictObject({
   kind: z.literal("BundleLock/v1"),
   images: z.record(z.string(), imageDigest),
+  sizes: z.optional(z.record(z.string(), textPattern("must list layers, as `skerry bundle lock` does", LAYER_LIST))),
   charts: z.optional(z.record(z.string(), lockedChart)),
   git: z.optional(z.record(z.string(), lockedCommit)),
 });
 
-/** `bundles/<name>/lock.yaml` holds the digests of image tags and charts, and Git commits. */
+/** `bundles/<name>/lock.yaml` holds the digests of tags and charts, image sizes and Git commits. */
 export interface ImageLock {
   /** The path is relative to the top of the repository. */
   file: string;
   /** Maps each image, as the manifests write it, to its digest. */
   images: Readonly<Record<string, string>>;
+  sizes: RecordedSizes;
   /** The keys consist of the repository, name and version as written in bundle.yaml. */
   charts: Readonly<Record<string, LockedChart>>;
   /** The keys are the names of the copies from other Git repositories. */
@@ -56,11 +59,12 @@ export interface ImageLock {
 export async function readLock(bundle: BundleFolder): Promise<ImageLock> {
   const file = `${bundle.path}/lock.yaml`;
   const text = await readCommittedText(bundle, file);
-  if (text === null) return { file, images: {}, charts: {}, where: () => file };
+  if (text === null) return { file, images: {}, sizes: {}, charts: {}, where: () => file };
   const { value, where } = readYamlWithLines(text, file, lockFile);
   return {
     file,
     images: value.images,
+    sizes: value.sizes ?? {},
     charts: value.charts ?? {},
     git: value.git,
     where: (image) => where(jsonPointer(["images", image])).split(" ")[0] ?? file,
@@ -68,11 +72,14 @@ export async function readLock(bundle: BundleFolder): Promise<ImageLock> {
 }
 
 /** The entries are sorted, so that the same images give the same bytes. */
-export function formatLock({ images, charts, git = {} }: Pick<ImageLock, "images" | "charts" | "git">): string {
+export function formatLock({ images, sizes, charts, git = {} }: Omit<ImageLock, "file" | "where">): string {
   const lines = Object.keys(images)
     .toSorted()
     .map((image) => `  ${JSON.stringify(image)}: ${images[image]}\n`);
   const head = "# Written by `skerry bundle lock`: the digests that a build puts in place of tags. Commit it.\n";
+  const sizeLines = Object.entries(sizes)
+    .map(([key, layers]) => `  ${JSON.stringify(key)}: "${layers}"\n`)
+    .toSorted();
   const chartLines = Object.entries(charts)
     .map(
       ([chart, { version, digest }]) => `  ${JSON.stringify(chart)}: { version: "${version}", digest: "${digest}" }\n`,
@@ -86,7 +93,7 @@ export function formatLock({ images, charts, git = {} }: Pick<ImageLock, "images
     .toSorted();
   const section = (key: string, entries: string[]): string =>
     entries.length === 0 ? "" : `${key}:\n${entries.join("")}`;
-  const tail = section("charts", chartLines) + section("git", gitLines);
+  const tail = section("sizes", sizeLines) + section("charts", chartLines) + section("git", gitLines);
   return `${head}kind: BundleLock/v1\nimages:${lines.length === 0 ? " {}\n" : `\n${lines.join("")}`}${tail}`;
 }
 

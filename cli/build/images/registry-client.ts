@@ -137,6 +137,12 @@ export class RegistryClient {
     throw partError(response, image, url);
   }
 
+  /** Returns true if Docker or Podman has a login for the image's registry. No registry is asked. */
+  async hasLogin(image: string): Promise<boolean> {
+    const name = parseImageReference(image);
+    return name !== null && (await this.#login(name.host)) !== null;
+  }
+
   /** Asks once and without a login. Returns no headers if the server does not answer. */
   async headersAt(url: string): Promise<HttpResponse["headers"]> {
     try {

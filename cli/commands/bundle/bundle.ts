@@ -96,7 +96,7 @@ export function bundleCommand(context: CliContext): Command {
     .action(async (folder: string) => {
       const repository = await openRepository(context.repo());
       const path = await pathInRepository(repository.folder, context.path(folder));
-      const update = () => updateLock(repository, path, context.env, context.journal);
+      const update = () => updateLock(context, repository, path);
       const mayPrompt = await mayFetch(repository.folder, path);
       const lines = await context.progress.during("asking the registries", update, { mayPrompt });
       context.print(lines.length === 0 ? ["no digest changed"] : lines);

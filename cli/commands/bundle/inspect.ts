@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { bundleDetails } from "../../../shared/api/bundle.ts";
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
+import { isSizeKey } from "../../../shared/images/image-sizes.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { plainJson } from "../../../shared/plain-text.ts";
 import { formatLogTime } from "../../../shared/texts/time-text.ts";
@@ -107,7 +108,7 @@ function versionRows(version: VersionContent, root: TrustedRoot, known: readonly
   const { manifest, state, digest } = version;
   const { keys, threshold } = readSigners(version, root);
   const { source } = manifest;
-  const tools = Object.entries(source.inputs).map(([tool, toolVersion]) => `${tool} ${toolVersion}`);
+  const tools = Object.entries(source.inputs).flatMap(([name, value]) => (isSizeKey(name) ? [] : `${name} ${value}`));
   const nameOf = (order: VersionOrder): string =>
     known.find(({ pair }) => compareVersionOrder(pair, order) === 0)?.version ?? order.join(".");
   return [

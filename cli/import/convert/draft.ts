@@ -288,7 +288,7 @@ export function filesOf(draft: Draft, { requires = [], takeover = [], images = {
   const hasLock = Object.keys({ ...images, ...draft.charts }).length > 0;
   return new Map([
     ["bundle.yaml", required === "" ? text : text + REQUIRES_COMMENT + required],
-    ...(hasLock ? [["lock.yaml", formatLock({ images, charts: draft.charts })] as const] : []),
+    ...(hasLock ? [["lock.yaml", formatLock({ images, sizes: {}, charts: draft.charts })] as const] : []),
     ...draft.files,
   ]);
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { isBallast } from "../../../agent/images/ballast-pod.ts";
 import type { ImageRequest } from "../../../agent/images/image-downloader.ts";
 import { ImageKeeper, type ImageKeeperDeps, type WantedImages } from "../../../agent/images/image-keeper.ts";
 import type { MirroredImage } from "../../../agent/images/image-state.ts";
@@ -6,7 +7,7 @@ import { neededImages } from "../../../agent/images/needed-images.ts";
 import type { RegistryAnswer } from "../../../agent/images/registry-probe.ts";
 import { KubeError } from "../../../agent/kube/kube.ts";
 import { MIRROR_ANNOTATION } from "../../../agent/observe/nodes.ts";
-import type { Descriptor } from "../../../shared/images/oci.ts";
+import { formatLayerSizes, layerSizes, sizeKey } from "../../../shared/images/image-sizes.ts";
 import { agentDeployment } from "../../../shared/kubernetes/agent-deployment.ts";
 import {
   formatRef,
@@ -18,6 +19,7 @@ import {
 } from "../../../shared/kubernetes/kube-object.ts";
 import { ignoredFieldsOf } from "../../../shared/render/ignored-fields.ts";
 import { FakeClock } from "../../support/clock.ts";
+import { digestOf } from "../../support/oci-image.ts";
 
 const [HOUR, GB] = [3_600_000, 1e9];
 const IGNORE = [{ kind: "Secret", name: "refreshed", paths: ["/data/.dockerconfigjson"] }];
@@ -52,7 +54,16 @@ function revision(key: "old" | "next", ...objects: KubeObject[]): WantedImages {
   }));
   const overlooked = new Map(rendered.map(({ ref, object }) => [formatRef(ref), ignoredFieldsOf(object, ref, IGNORE)]));
   const workloads = neededImages({ objects: rendered, actionJobs: [], drift: "correct", overlooked });
-  return { key, bundle: "pos", workloads, isNext: key === "next" };
+  return { key, bundle: "pos", workloads, sizes: {}, isNext: key === "next" };
+}
+
+/** A revision whose release has recorded the layers of its image. `packed` has their gigabytes. */
+function sized(key: "old" | "next", name: string, packed: Record<string, number>): WantedImages {
+  const digest = digestOf(Buffer.from(name));
+  const mediaType = "application/vnd.oci.image.layer.v1.tar+gzip";
+  const layers = Object.entries(packed).map(([id, gigabytes]) => ({ mediaType, digest: id, size: gigabytes * GB }));
+  const sizes = { [sizeKey(digest, "linux/amd64")]: formatLayerSizes(layerSizes(layers)) };
+  return { ...revision(key, app(`${name}@${digest}`)), sizes };
 }
 
 /** Stores objects, and lets the test play the kubelet. `test/node` has the real one. */
@@ -96,20 +107,16 @@ function cluster(...present: KubeObject[]) {
   const registries = {
     answer: null as RegistryAnswer | null,
     hasProxy: false,
-    /** The registry does not tell the size of other images. */
-    layers: new Map<string, Descriptor[] | undefined>(),
-    layersOf: (image: string) => (registries.layers.has(image) ? registries.layers.get(image) : null),
-    forgetLayers: () => {},
     answerFor: (): RegistryAnswer | null => registries.answer,
   };
-  const start = () => new ImageKeeper({ kube, clock, deployment: "skerry-agent", mirror, registries });
+  const start = () => new ImageKeeper({ kube, clock, deployment: "skerry-agent", ownNode: "a", mirror, registries });
   let keeper = start();
   for (const object of [agentDeployment({ name: "skerry-agent", image: "agent:1" }), node("a"), ...present])
     put(object);
   const containersOf = (pod: KubeObject) => objectsAt(objectAt(pod, "spec"), "containers");
   const label = (pod: KubeObject) =>
     `${String(objectAt(pod, "spec")["nodeName"])} ${containersOf(pod)
-      .map(({ image }) => String(image))
+      .map(({ image }) => String(image).replace(/@sha256:\w{64}$/, ""))
       .join()}`;
   return {
     put,
@@ -134,7 +141,8 @@ function cluster(...present: KubeObject[]) {
       Object.values([...(await keeper.sync(wanted, ["shop"])).values()].at(-1) ?? {})
         .join(" ")
         .trim(),
-    holders: () => all("Pod").map(label),
+    holders: () => all("Pod").flatMap((pod) => (isBallast(pod) ? [] : label(pod))),
+    ballasts: () => all("Pod").filter(isBallast),
     kubelet: (holder: string, state: JsonObject, phase = "Running") => {
       for (const pod of all("Pod").filter((each) => label(each) === holder)) {
         const containerStatuses = containersOf(pod).map(({ name }) => ({ name: String(name), state }));
@@ -252,9 +260,7 @@ describe("a version", () => {
     async (_, endWait, next) => {
       const site = cluster();
       site.setFreeDisk(11);
-      expect(await site.sync(OLD, NEXT)).toMatch(
-        /^downloading waiting for disk space on node a.* 2000 MB more.* true$/,
-      );
+      expect(await site.sync(OLD, NEXT)).toMatch(/^downloading waiting for disk space on node a/);
       expect(site.holders()).toEqual(["a till:1"]);
       await endWait(site);
       await site.sync(OLD, next);
@@ -276,12 +282,6 @@ describe("a version", () => {
     expect(site.holders()).toEqual(["a till:1"]);
   });
 
-  const layer = (digest: string, gigabytes: number): Descriptor => ({
-    mediaType: "application/vnd.oci.image.layer.v1.tar+gzip",
-    digest,
-    size: gigabytes * GB,
-  });
-
   it.each<[size: number, percentFree: number, packed: number | null, starts: boolean]>([
     [1000, 14, 0.05, true],
     [1000, 14, null, true],
@@ -297,30 +297,31 @@ describe("a version", () => {
     async (size, free, packed, starts) => {
       const site = cluster();
       Object.assign(site.disk, { size: size * GB, free });
-      if (packed !== null) site.registries.layers.set("till:2", [layer("new", packed)]);
-      expect(await site.sync(OLD, NEXT)).toMatch(starts ? /till:2 to node a$/ : /waiting for disk space/);
+      const next = packed === null ? NEXT : sized("next", "till:2", { new: packed });
+      expect(await site.sync(OLD, next)).toMatch(starts ? /till:2\S* to node a$/ : /waiting for disk space/);
       expect(site.holders().includes("a till:2")).toBe(starts);
     },
   );
 
-  it("starts no download before the registry has answered, and counts no layer that the node has", async () => {
+  it.each([
+    ["counts no layer that the node has", { base: 5, new: 0.1 }, true],
+    ["counts a layer again that lies on another one", { new: 0.1, base: 5 }, false],
+  ])("%s", async (_, layers, starts) => {
     const site = cluster();
-    await site.sync(OLD);
+    const old = sized("old", "till:1", { base: 5 });
+    await site.sync(old);
     site.kubelet("a till:1", RUNS);
-    site.registries.layers.set("till:2", undefined).set("till:1", [layer("base", 5)]);
-    expect(await site.sync(OLD, NEXT)).toBe("downloading checking the size of the images");
-    expect(site.holders()).toEqual(["a till:1"]);
-    site.registries.layers.set("till:2", [layer("base", 5), layer("new", 0.1)]);
-    expect(await site.sync(OLD, NEXT)).toBe("downloading till:2 to node a");
+    await site.sync(old, sized("next", "till:2", layers));
+    expect(site.holders().includes("a till:2")).toBe(starts);
   });
 
   it("does not start two downloads that fit only one at a time", async () => {
     const site = cluster();
-    const office = { ...revision("next", app("office:1")), key: "office", bundle: "office" };
-    site.registries.layers.set("till:2", [layer("till", 0.6)]).set("office:1", [layer("office", 0.6)]);
-    for (const _ of [1, 2]) expect(await site.sync(NEXT, office)).toMatch(/waiting for disk space/);
+    const till = sized("next", "till:2", { till: 0.6 });
+    const office = { ...sized("next", "office:1", { office: 0.6 }), key: "office", bundle: "office" };
+    for (const _ of [1, 2]) expect(await site.sync(till, office)).toMatch(/waiting for disk space/);
     expect(site.holders()).toEqual(["a till:2"]);
-    expect(await site.sync(office)).toBe("downloading office:1 to node a");
+    expect(await site.sync(office)).toMatch(/^downloading office:1\S* to node a$/);
   });
 
   it("goes on waiting for disk space while the kubelet does not answer", async () => {
@@ -377,6 +378,98 @@ describe("a version", () => {
     site.put(core("ResourceQuota", "few", { spec: { hard: { pods: "2" } } }));
     expect(await site.sync(NEXT)).toMatch(/^unprotected ResourceQuota shop\/few/);
     expect(site.holders()).toEqual([]);
+  });
+});
+
+describe("a download that lacks disk space", () => {
+  /** With the reserve of 10 %, this image needs 32 % of the disk. */
+  const LARGE = sized("next", "till:2", { new: 2 });
+  const PREVIOUS = { ...sized("old", "till:0", { old: 2 }), key: "previous", isSpare: true };
+  const CLEANING = "downloading waiting for disk space on node a, which deletes unused images";
+
+  async function crampedSite() {
+    const site = cluster();
+    site.setFreeDisk(40);
+    await site.sync(OLD, PREVIOUS);
+    for (const holder of site.holders()) site.kubelet(holder, RUNS);
+    site.setFreeDisk(17);
+    const sync = () => site.sync(OLD, PREVIOUS, LARGE);
+    expect(await sync()).toBe(CLEANING);
+    /** Ends the ballast Pod, after the kubelet has left so many percent free. */
+    const endRound = async (free: number): Promise<string> => {
+      for (const pod of site.ballasts()) pod["status"] = { phase: "Succeeded" };
+      await sync();
+      site.setFreeDisk(free);
+      site.clock.advance(90_000);
+      await sync();
+      return await sync();
+    };
+    return { site, sync, endRound };
+  }
+
+  it("gets unused images deleted until it fits, and keeps those of the previous version", async () => {
+    const { site, endRound } = await crampedSite();
+    for (const free of [22, 27]) {
+      expect(await endRound(free)).toBe(CLEANING);
+      expect(site.ballasts()).toMatchObject([{ spec: { nodeName: "a" } }]);
+    }
+    await endRound(33);
+    expect(site.holders()).toEqual(["a till:1", "a till:0", "a till:2"]);
+    expect(site.ballasts()).toEqual([]);
+  });
+
+  it("takes the room of the previous version if nothing else is unused, also after a restart", async () => {
+    const { site, sync, endRound } = await crampedSite();
+    expect(await endRound(17)).toBe(CLEANING);
+    expect(site.holders()).toEqual(["a till:1"]);
+    await endRound(39);
+    await sync();
+    expect(site.holders()).toEqual(["a till:1", "a till:2"]);
+    site.kubelet("a till:2", RUNS);
+    site.setFreeDisk(17);
+    site.restart();
+    expect(await sync()).toBe("present");
+    expect(site.holders()).toEqual(["a till:1", "a till:2"]);
+  });
+
+  it("asks for a person only if the running and the next version do not fit, and tries again hourly", async () => {
+    const { site, sync, endRound } = await crampedSite();
+    await endRound(17);
+    expect(await endRound(25)).toBe(CLEANING);
+    expect(await endRound(25)).toMatch(/starts when 3000 MB more are free.* true$/);
+    expect(site.ballasts()).toEqual([]);
+    site.clock.advance(HOUR);
+    expect(await sync()).toMatch(/ true$/);
+    expect(site.ballasts()).toHaveLength(1);
+  });
+
+  it("says why the Pod that gets images deleted is refused", async () => {
+    const { site, endRound } = await crampedSite();
+    site.faults.set("Pod", new KubeError("invalid", "policy read-only denies it", { status: 422, reason: "Invalid" }));
+    await endRound(17);
+    expect(await endRound(17)).toMatch(/more are free.* is refused: policy read-only denies it true$/);
+  });
+
+  it.each<[string, (site: ReturnType<typeof cluster>) => Promise<unknown>]>([
+    ["the version is withdrawn", (site) => site.sync(OLD)],
+    ["the node has disk pressure", (site) => (site.put(node("a", ["Ready", "DiskPressure"])), site.sync(OLD, LARGE))],
+    ["the agent has restarted", (site) => (site.restart(), site.sync(OLD, LARGE))],
+  ])("leaves no ballast when %s", async (_, happen) => {
+    const { site } = await crampedSite();
+    await happen(site);
+    expect(site.ballasts()).toEqual([]);
+  });
+
+  it("from a mirror makes room on the agent's node", async () => {
+    const other = node("b");
+    const site = cluster({
+      ...other,
+      metadata: { ...other.metadata, annotations: { [MIRROR_ANNOTATION]: "/certs.d" } },
+    });
+    const state = { state: "downloading", message: "needs 9 MB more", needsDiskSpace: true } as const;
+    site.mirror.images.set("till:2", { at: "mirror", state });
+    expect(await site.sync(revision("next", app("till:2", { nodeName: "b" })))).toBe(CLEANING);
+    expect(site.ballasts()).toMatchObject([{ spec: { nodeName: "a" } }]);
   });
 });
 

@@ -40,6 +40,9 @@ describe("bundle lock", () => {
       "HEAD /v2/shop/till/manifests/1.4.2",
       "GET /token",
       "HEAD /v2/shop/till/manifests/1.4.2",
+      `GET /v2/shop/till/manifests/${digest("c1")}`,
+      "GET /token",
+      `GET /v2/shop/till/manifests/${digest("c1")}`,
     ]);
     fleet.commit("locked");
     registry.asked.length = 0;

@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { useShop } from "../shop.ts";
@@ -8,9 +7,10 @@ import { webApp } from "../web-app.ts";
 const shop = useShop({ install: false, diskSize: "1T" });
 const { node, fleet, registry } = shop;
 
-const MIRRORED = { bundle: { imageMirror: { platforms: ["linux/amd64"] } } };
+const LOCKED = { locks: true };
+const MIRRORED = { ...LOCKED, bundle: { imageMirror: { platforms: ["linux/amd64"] } } };
 const till = async (version: string, megabytes: number): Promise<string> =>
-  webApp("till", await registry.pushApp(`till:${version}`, { megabytes }));
+  webApp("till", (await registry.pushApp(`till:${version}`, { megabytes })).replace(/@.*/, ""));
 
 async function leaveFree(percent: number): Promise<void> {
   await node.fillDisk(100 - percent);
@@ -30,36 +30,37 @@ async function freeMegabytes(): Promise<number> {
 }
 
 test("an image does not wait on a disk of 1 TB with 14 % free", async () => {
-  // The agent must trust the registry, to read the sizes of images there.
-  await shop.install("--images", node.certsFolder, "--ca", join(node.folder, "ca.crt"));
-  await shop.deploy("app-till", "1.0.0", await till("1.0.0", 1));
+  await shop.install("--images", node.certsFolder);
+  await shop.deploy("app-till", "1.0.0", await till("1.0.0", 1), LOCKED);
   await leaveFree(14);
-  await shop.deploy("app-till", "2.0.0", await till("2.0.0", 1));
+  await shop.deploy("app-till", "2.0.0", await till("2.0.0", 1), LOCKED);
   await shop.deploy("app-till", "3.0.0", await till("3.0.0", 1), MIRRORED);
   await shop.untilAnswers("till", "3.0.0");
 });
 
 test("close to the kubelet's limit, the size of the image decides, from a registry as from a mirror", async () => {
   await leaveFree(await withRoomFor(100));
-  await shop.deploy("app-till", "4.0.0", await till("4.0.0", 1));
+  await shop.deploy("app-till", "4.0.0", await till("4.0.0", 1), LOCKED);
   // The first image fits once, but not packed and unpacked. The second fits twice, but the agent
   // keeps a third copy.
   for (const [version, megabytes, release] of [
-    ["5.0.0", 70, {}],
+    ["5.0.0", 70, LOCKED],
     ["6.0.0", 40, MIRRORED],
   ] as const) {
     const before = await freeMegabytes();
     await fleet.release("app-till", version, await till(version, megabytes), release);
-    const message = expect.stringMatching(release === MIRRORED ? /needs \d+ MB more/ : /waiting for disk space/);
+    const message = expect.stringMatching(/waiting for disk space/);
     await shop.untilBundle("app-till", { wanted: version, images: { state: "downloading", message } });
     await sleep(15_000);
     expect(before - (await freeMegabytes())).toBeLessThan(megabytes / 2);
     await shop.untilAnswers("till", "4.0.0");
   }
-  await eventually(async () => expect(await fleet.skerry("site", "show", "s-1")).toMatch(/disk\s+space/));
+  // The site asks for a person only after it has had all unused images deleted.
+  const needsPerson = async () => expect(await fleet.skerry("site", "show", "s-1")).toMatch(/MB\s+more/);
+  await eventually(needsPerson, 1_800_000);
   await fleet.skerry("site", "retry", "s-1", "--reason", "the margin is enough");
   await shop.untilAnswers("till", "6.0.0");
-});
+}, 3_600_000);
 
 test("under disk pressure, the agent deletes its copy of a version that has not started", async () => {
   await leaveFree(14);
