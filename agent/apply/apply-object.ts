@@ -27,7 +27,7 @@ import { omitForeignFields, withChanges } from "./omit-foreign-fields.ts";
 import { refusesOnlyUpdate } from "./one-way-fields.ts";
 import { largerPvcSize } from "./pvc-size.ts";
 import { leaveSecondRelease } from "./second-release.ts";
-import { ownDefaults, refusedDefaults, staleServiceAccount, staysHeadless } from "./stale-defaults.ts";
+import { ownDefaults, refusedDefaults, staleServiceAccount, staysHeadless, stillHeadless } from "./stale-defaults.ts";
 import { storedVersions } from "./stored-versions.ts";
 import { takeOwnership } from "./take-ownership.ts";
 import { withUnpinnedImages } from "./unpinned-images.ts";
@@ -205,8 +205,10 @@ class ObjectWriter {
       try {
         const applied = await this.send(base);
         if (applied.metadata["deletionTimestamp"] !== undefined) return this.result("deleting", applied);
-        if (this.step.ifImmutable !== undefined && !isHealing(this.step) && staysHeadless(applied, this.desired))
-          return await this.recreateOrKeep("it is headless");
+        if (!isHealing(this.step) && staysHeadless(applied, this.desired)) {
+          if (this.step.ifImmutable !== undefined) return await this.recreateOrKeep("it is headless");
+          break;
+        }
         // Once the agent owns the fields that were set by hand, a second apply removes those that
         // are not in the manifest.
         base =
@@ -229,6 +231,7 @@ class ObjectWriter {
         }
       }
     }
+    throw stillHeadless();
   }
 
   private result(outcome: ApplyResult["outcome"], object: KubeObject): Omit<ApplyResult, "differences"> {

@@ -15,7 +15,7 @@ import {
   nestFields,
   union,
 } from "../../shared/kubernetes/managed-fields.ts";
-import type { KubeError, Ownership } from "../kube/kube.ts";
+import { KubeError, type Ownership } from "../kube/kube.ts";
 import { isCustomResource } from "../plan/stages.ts";
 import { valueAt } from "./differences.ts";
 import { withOurEntry } from "./take-ownership.ts";
@@ -55,6 +55,12 @@ export function staleServiceAccount(applied: KubeObject, desired: KubeObject): F
 export function staysHeadless(applied: KubeObject, desired: KubeObject): boolean {
   const addressOf = (service: KubeObject): Json | undefined => objectAt(service, "spec")["clusterIP"];
   return groupKindOf(applied) === "Service" && addressOf(applied) === "None" && !addressOf(desired);
+}
+
+/** Returns the refusal that the API server gives for any other change of a Service's address. */
+export function stillHeadless(): KubeError {
+  const message = "it stays headless, because Kubernetes ignores the removal of `clusterIP: None`";
+  return new KubeError("immutable", message, { status: 422, reason: "Invalid", fields: ["spec.clusterIP"] });
 }
 
 function isStale(path: FieldPath, live: KubeObject, desired: KubeObject): boolean {

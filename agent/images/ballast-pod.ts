@@ -11,13 +11,15 @@ import { type Holder, holderPod } from "./holder-pod.ts";
 
 const NAME_PREFIX = "skerry-ballast-";
 
-/** The kubelet removes the containers of a deleted Pod within 1 minute, and images within 5 more. */
+/**
+ * The kubelet removes the containers of a deleted Pod within 1 minute, and images within 5 more.
+ */
 export const BALLAST_SECONDS = 400;
 
 /**
- * The file has no name, so its space is free again however the Pod ends. `fallocate` writes no data,
- * which spares flash memory. Each second, the file grows or shrinks so that 15.7 % stay free. The
- * script ends early once the kubelet has freed 2 % of the disk.
+ * The file has no name, so its space is free again however the Pod ends. `fallocate` writes no
+ * data, which spares flash memory. Each second, the file grows or shrinks so that 15.7 % stay free.
+ * The script ends early once the kubelet has freed 2 % of the disk.
  */
 const SCRIPT = `
 exec 3>/tmp/ballast && busybox rm /tmp/ballast || exit

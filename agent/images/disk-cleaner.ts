@@ -1,7 +1,9 @@
 import { BALLAST_SECONDS, type LiveBallast } from "./ballast-pod.ts";
 import type { ImageState } from "./image-state.ts";
 
-/** A ballast Pod that has not ended after this time is given up, because it may never have started. */
+/**
+ * A ballast Pod that has not ended after this time is given up, because it may never have started.
+ */
 const ROUND_MS = 2 * BALLAST_SECONDS * 1000;
 /** After a round, the kubelet measures the disk again, and the agent's own download tries again. */
 const SETTLE_MS = 90_000;

@@ -45,9 +45,9 @@ export class NodeDisks {
   }
 
   /**
-   * Returns true if a holder that keeps images only for a revert must not run. `isCramped` says that
-   * a download needs their room. Once the kubelet has deleted the images, the holder would download
-   * them again, so it returns only to a disk with much room.
+   * Returns true if a holder that keeps images only for a revert must not run. `isCramped` says
+   * that a download needs their room. Once the kubelet has deleted the images, the holder would
+   * download them again, so it returns only to a disk with much room.
    */
   async givesUp(holder: Holder, images: NodeImages, isCramped: boolean): Promise<boolean> {
     const { name, node } = holder;

@@ -11,8 +11,8 @@ const VALID_MS = 300_000;
 export type RegistryAnswer = "answers" | "limits" | "silent";
 
 /**
- * Finds out whether a registry is unreachable or refuses a login. containerd 2 reports neither after
- * it has asked the agent. The probe sends no credentials, and reads no image.
+ * Finds out whether a registry is unreachable or refuses a login. containerd 2 reports neither
+ * after it has asked the agent. The probe sends no credentials, and reads no image.
  */
 export class RegistryProbe {
   private readonly clock: Pick<Clock, "monotonic">;

@@ -17,7 +17,9 @@ export interface NodeImages {
   sizesOf(image: string, platform: string): LayerSizes | undefined;
 }
 
-/** Looks a size up in the agent's copy of the image, and else in what the releases have recorded. */
+/**
+ * Looks a size up in the agent's copy of the image, and else in what the releases have recorded.
+ */
 export function sizesFrom(
   revisions: readonly { sizes: RecordedSizes }[],
   mirror: Pick<SiteMirror, "layersOf">,

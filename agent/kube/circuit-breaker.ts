@@ -1,4 +1,5 @@
 import { type Backoff, backoffMs } from "../../shared/backoff.ts";
+import { isBuiltInGroup } from "../../shared/kubernetes/built-in-groups.ts";
 import type { Clock, Random } from "../../shared/ports.ts";
 import { type Kube, KubeError } from "./kube.ts";
 
@@ -19,12 +20,17 @@ interface BreakerDeps {
  * last, and never shorter than the server's Retry-After. During a pause, requests fail with the
  * server's last error. Then one request tests whether the server answers again.
  *
+ * An added API group pauses on its own, because the API server answers 503 for it while the server
+ * behind its APIService is down.
+ *
  * Watches are exempt, because they have their own backoff. So are logs, which come from a kubelet
  * whose failures say nothing about the API server.
  */
 export function withCircuitBreaker<K extends Kube>(kube: K, deps: BreakerDeps): K {
-  const breaker = new Breaker(deps);
-  const guarded = async <T>(send: () => Promise<T>): Promise<T> => {
+  const breakers = new Map<string, Breaker>();
+  const guarded = async <T>({ apiVersion }: { apiVersion: string }, send: () => Promise<T>): Promise<T> => {
+    const [group = ""] = apiVersion.split("/");
+    const breaker = breakers.getOrInsertComputed(isBuiltInGroup(group) ? "" : group, () => new Breaker(deps));
     breaker.throwIfOpen();
     try {
       const answer = await send();
@@ -37,12 +43,12 @@ export function withCircuitBreaker<K extends Kube>(kube: K, deps: BreakerDeps): 
     }
   };
   const methods: Omit<Kube, "watch" | "readLog"> = {
-    apply: (object, options) => guarded(() => kube.apply(object, options)),
-    get: (ref) => guarded(() => kube.get(ref)),
-    remove: (ref, options) => guarded(() => kube.remove(ref, options)),
-    setManagedFields: (of, ownership) => guarded(() => kube.setManagedFields(of, ownership)),
-    servedVersion: (kind) => guarded(() => kube.servedVersion(kind)),
-    list: (kind, options) => guarded(() => kube.list(kind, options)),
+    apply: (object, options) => guarded(object, () => kube.apply(object, options)),
+    get: (ref) => guarded(ref, () => kube.get(ref)),
+    remove: (ref, options) => guarded(ref, () => kube.remove(ref, options)),
+    setManagedFields: (of, ownership) => guarded(of, () => kube.setManagedFields(of, ownership)),
+    servedVersion: (kind) => guarded(kind, () => kube.servedVersion(kind)),
+    list: (kind, options) => guarded(kind, () => kube.list(kind, options)),
   };
   return Object.assign(Object.create(kube) as K, methods);
 }

@@ -109,13 +109,15 @@ const JUDGES: Readonly<Record<PossibleLoss["kind"], Judge>> = {
     return !isUsed && pods.some(isPodOf(object)) ? lost(what) : INTACT;
   },
 
-  async needed({ object, what }, { cluster, manifests, namespace }) {
+  async needed({ object, what, before }, { cluster, manifests, namespace }) {
     const workload = named(manifests, object);
     const readers = workload ? [workload] : (await cluster.list("Pod", namespace))?.filter(isPodOf(object));
     if (readers === undefined) return UNKNOWN;
     if (!readers.some((reader) => needsOf(reader).includes(what))) return INTACT;
     const [, kind = "", name = ""] = /(\w+) [^ /]*\/(\S+)$/.exec(what) ?? [];
     const live = await cluster.get(kind, namespace, name);
+    // A new need has no earlier provider, so somebody else may have created the object.
+    if (live === undefined && before?.length === 0) return UNKNOWN;
     const givers = live === undefined ? manifests : [live ?? []].flat();
     return givers.some((giver) => offersOf(giver).includes(what)) ? INTACT : lost(what);
   },

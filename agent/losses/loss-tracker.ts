@@ -10,7 +10,7 @@ import type { AgentStore, BundleState, PossibleLoss, StoredLoss } from "../store
 import { isRollingBack, isSameRevision } from "../target/bundle-state.ts";
 import type { TrialState } from "../target/trial-state.ts";
 import { changesWebhook, workloadsToProbe } from "./admission-changes.ts";
-import { deletedNeeds, findWorking } from "./find-working.ts";
+import { deletedNeeds, findWorking, newNeedsOfCronJobs } from "./find-working.ts";
 import { judgeLoss } from "./judge-loss.ts";
 import { LiveCluster } from "./live-cluster.ts";
 import { type Probe, probePod } from "./probe-pod.ts";
@@ -90,7 +90,7 @@ export class LossTracker {
     const versions = update();
     const cluster = this.cluster(versions, droppedObjects(versions));
     const site = { cluster, manifests: objectsAfter(versions) };
-    const working = await deletedNeeds(versions, cluster);
+    const working = [...(await deletedNeeds(versions, cluster)), ...newNeedsOfCronJobs(versions)];
     // The controller of a new quota needs a moment to count the Pods.
     for (const each of state.working ?? [])
       if ((isRefusal(each) && state.admitted) || (await judgeLoss(each, site)).is !== "intact") working.push(each);

@@ -17,6 +17,8 @@ import { type CronRun, type PodFailure, type SeenPod, worstExitOf } from "./pod-
 
 /** A Job that has no Pod, or only Pods that are being created, cannot start after this time. */
 const START_MS = 60_000;
+/** A Job that cannot start never fails by itself, so it counts as failed after this time. */
+const GIVE_UP_MS = 600_000;
 const NEEDED_KINDS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "ServiceAccount"]);
 
 interface RunningJob extends CronRun {
@@ -29,11 +31,15 @@ interface RunningJob extends CronRun {
   needs: readonly string[];
   /** An object is pruned when this Job ends. */
   isAwaited?: true;
+  /** The Job has been reported as failed, because it cannot start. */
+  isGivenUp?: true;
+  cancelTimer(): void;
 }
 
 interface CronRunsDeps extends WatchDeps {
   onFailure?(failure: PodFailure): void;
   onChange(): void;
+  podsOf(job: string): ForeignPod[];
 }
 
 /**
@@ -74,14 +80,8 @@ export class CronRuns {
    * Returns the Jobs that cannot start. A Job with a Pod that the agent has not seen may be
    * running.
    */
-  stalled(podsOf: (job: string) => ForeignPod[], now: number): RunningJob[] {
-    return [...this.running.values()].filter(({ ref, active, createdAt }) => {
-      const pods = podsOf(formatRef(ref)).filter(({ hasEnded, deleting }) => !hasEnded && !deleting);
-      const isLate = (since: number): boolean => now - since >= START_MS;
-      const cannotStart = ({ isPending, problem, createdAt: since }: ForeignPod): boolean =>
-        isPending && (problem === null ? isLate(since) : problem.kind === "blocked");
-      return pods.length === active && (isLate(createdAt) || active > 0) && pods.every(cannotStart);
-    });
+  stalled(now: number): RunningJob[] {
+    return [...this.running.values()].filter((run) => this.isStalled(run, now));
   }
 
   /** Returns why a Job may still need the object, or null. The end of that Job is a change. */
@@ -98,6 +98,31 @@ export class CronRuns {
 
   close(): void {
     for (const watch of this.watches.values()) watch.stop();
+    for (const run of this.running.values()) run.cancelTimer();
+  }
+
+  private isStalled({ ref, active, createdAt }: RunningJob, now: number): boolean {
+    const pods = this.deps.podsOf(formatRef(ref)).filter(({ hasEnded, deleting }) => !hasEnded && !deleting);
+    const isLate = (since: number): boolean => now - since >= START_MS;
+    const cannotStart = ({ isPending, problem, createdAt: since }: ForeignPod): boolean =>
+      isPending && (problem === null ? isLate(since) : problem.kind === "blocked");
+    return pods.length === active && (isLate(createdAt) || active > 0) && pods.every(cannotStart);
+  }
+
+  /** Returns a function that cancels the check. */
+  private checkLater(name: string): () => void {
+    const { clock, podsOf, onFailure } = this.deps;
+    return clock.after(GIVE_UP_MS, () => {
+      const run = this.running.get(name);
+      if (run === undefined) return;
+      if (!this.isStalled(run, clock.monotonic())) {
+        run.cancelTimer = this.checkLater(name);
+        return;
+      }
+      run.isGivenUp = true;
+      const problem = podsOf(name).find((pod) => pod.problem !== null)?.problem;
+      onFailure?.({ kind: "job", run, reason: problem?.message ?? "no Pod starts" });
+    });
   }
 
   private handlersOf(namespace: string): WatchHandlers {
@@ -134,6 +159,7 @@ export class CronRuns {
   private end(name: string): void {
     const run = this.running.get(name);
     this.running.delete(name);
+    run?.cancelTimer();
     if (run?.isAwaited) this.deps.onChange();
   }
 
@@ -149,7 +175,8 @@ export class CronRuns {
     const failure = ["FailureTarget", "Failed"].map((type) => condition(status, type)).find(isTrue);
     if (failure !== undefined || isTrue(condition(status, "Complete"))) {
       this.end(name);
-      if (run && failure) this.deps.onFailure?.({ kind: "job", run, reason: String(failure["reason"]) });
+      if (run && failure && !run.isGivenUp)
+        this.deps.onFailure?.({ kind: "job", run, reason: String(failure["reason"]) });
       return;
     }
     const hasRun = numberAt(status, "failed") + numberAt(status, "succeeded") > 0;
@@ -168,6 +195,7 @@ export class CronRuns {
         pod: null,
         container: String(first?.["name"]),
         exitCode: 0,
+        cancelTimer: this.checkLater(name),
       });
     }
   }

@@ -1,7 +1,13 @@
 import type { CelProgram } from "../../shared/kubernetes/cel.ts";
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { isCustomKind } from "../../shared/kubernetes/health-checked-kinds.ts";
-import { groupKindOf, type JsonObject, type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import {
+  groupKindOf,
+  type JsonObject,
+  type KubeObject,
+  objectAt,
+  objectsAt,
+} from "../../shared/kubernetes/kube-object.ts";
 import { celHealth } from "./cel-health.ts";
 import { condition, conditionProblem, failed, generationIn, isTrue, progressing, withReason } from "./conditions.ts";
 import { apiService, claim, definition, namespace, service, signingRequest, volume } from "./health-builtin-kinds.ts";
@@ -14,7 +20,12 @@ import { daemonSet, deployment, job, pod, replicaSet, statefulSet } from "./heal
  * for the kind. It replaces the built-in rules once the object's status is current.
  */
 export function healthOf(object: KubeObject, rule?: CelProgram): HealthVerdict {
-  if (object.metadata["deletionTimestamp"] !== undefined) return progressing("is being deleted");
+  if (object.metadata["deletionTimestamp"] !== undefined) {
+    const cause = whyDeletionHangs(object);
+    return progressing(
+      cause === null ? "is being deleted" : `is being deleted, but Kubernetes cannot finish that: ${cause}`,
+    );
+  }
   const status = objectAt(object, "status");
   const observed = generationIn(status, "observedGeneration");
   const generation = generationIn(object.metadata, "generation");
@@ -109,4 +120,15 @@ function conditionsHealth({ metadata }: KubeObject, _spec: JsonObject, status: J
 export function mayLackStatus(object: KubeObject): boolean {
   const isKnown = RULES.has(groupKindOf(object));
   return !isKnown && isCustomKind(object.apiVersion) && Object.keys(objectAt(object, "status")).length === 0;
+}
+
+/** `NamespaceContentRemaining` is left out, because every deletion has it while its Pods stop. */
+const HANGING = /^Namespace(?:Deletion\w+Failure|FinalizersRemaining)$/;
+
+/** Quotes the conditions of a Namespace whose deletion hangs. Returns null for any other object. */
+export function whyDeletionHangs(object: KubeObject): string | null {
+  const causes = objectsAt(objectAt(object, "status"), "conditions").filter(
+    ({ type, status }) => status === "True" && HANGING.test(String(type)),
+  );
+  return causes.length === 0 ? null : causes.map(({ message }) => String(message)).join("; ");
 }

@@ -73,7 +73,7 @@ export class LiveState {
 
   constructor(deps: LiveStateDeps) {
     this.deps = deps;
-    this.cronRuns = new CronRuns(deps);
+    this.cronRuns = new CronRuns({ ...deps, podsOf: (job) => this.pods.foreignPodsOf(job) });
     this.pods = new LivePods(deps, {
       onPodOfJob: (object, pod) => this.cronRuns.notePod(object, pod),
       isLive: (workload) => this.objects.has(workload),
@@ -177,7 +177,7 @@ export class LiveState {
       pods: this.pods.byWorkload(),
       podsForbidden: this.pods.forbidden,
       jobsForbidden: this.cronRuns.forbidden,
-      stalledJobs: (now) => this.cronRuns.stalled((job) => this.pods.foreignPodsOf(job), now),
+      stalledJobs: (now) => this.cronRuns.stalled(now),
       whyJobNeeds: (ref) => this.cronRuns.whyNeeded(ref),
       downNodes: this.pods.downNodes,
       nodeDownAt: this.nodeDownAt,

@@ -31,7 +31,7 @@ import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import { caBundlesOf } from "./ca-bundles.ts";
 import { condition } from "./conditions.ts";
 import type { Fingerprinter } from "./fingerprint.ts";
-import { healthOf, mayLackStatus } from "./health.ts";
+import { healthOf, mayLackStatus, whyDeletionHangs } from "./health.ts";
 import { hasMissedDeadline } from "./health-workloads.ts";
 import { helmFactsOf, helmJobHealth, helmJobOf } from "./helm-job.ts";
 import { mayBeInTheWay } from "./in-the-way.ts";
@@ -145,10 +145,15 @@ function guardOf(object: KubeObject): Pick<ObservedObject, "guard"> {
   };
 }
 
-function deletionOf({ metadata }: KubeObject): Pick<ObservedObject, "deleting" | "finalizers"> {
-  const { deletionTimestamp, finalizers } = metadata;
-  const deleting = deletionTimestamp !== undefined;
-  return { deleting, ...(deleting && Array.isArray(finalizers) && { finalizers: finalizers.map(String) }) };
+function deletionOf(object: KubeObject): Pick<ObservedObject, "deleting" | "finalizers" | "hangsOn"> {
+  const { deletionTimestamp, finalizers } = object.metadata;
+  if (deletionTimestamp === undefined) return { deleting: false };
+  const hangsOn = whyDeletionHangs(object);
+  return {
+    deleting: true,
+    ...(Array.isArray(finalizers) && { finalizers: finalizers.map(String) }),
+    ...(hangsOn !== null && { hangsOn }),
+  };
 }
 
 /** Returns the kinds whose rules differ, each as `apiVersion kind`. */

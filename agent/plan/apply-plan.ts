@@ -223,6 +223,8 @@ export interface WaitingObject {
   readonly message: string;
   /** This is set if a deletion was refused, and retrying does not help. */
   readonly isRefused?: true;
+  /** This is set if a deletion has begun, and Kubernetes says that it cannot finish it. */
+  readonly hangs?: true;
 }
 
 /** Returns true if an object that the version does not have stays until a person acts. */

@@ -108,7 +108,8 @@ function restoredReplicas({ wanted, name, observed }: ObjectContext, { isUpdatin
   return mayBeOurs ? { restoresReplicas } : {};
 }
 
-export function deletionMessage({ finalizers }: ObservedObject): string {
+export function deletionMessage({ finalizers, hangsOn }: ObservedObject): string {
+  if (hangsOn !== undefined) return `is being deleted, but Kubernetes cannot finish that: ${hangsOn}`;
   return `is being deleted${finalizers === undefined ? "" : `, and waits for the finalizer ${finalizers.join(", ")}`}`;
 }
 

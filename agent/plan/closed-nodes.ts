@@ -1,7 +1,8 @@
 /**
  * A node can be closed to new Pods while its old Pods keep running. An update would then stop Pods,
  * and neither it nor its rollback could start new ones. The site does not predict where the
- * scheduler would put a new Pod, because a volume, a device, memory or a port may tie it to its node.
+ * scheduler would put a new Pod, because a volume, a device, memory or a port may tie it to its
+ * node.
  */
 
 import { isHelmChart } from "../../shared/kubernetes/helm-releases.ts";

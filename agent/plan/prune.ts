@@ -204,6 +204,7 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
   const instead = isLeft ? beforeDeletion(observed, row, stage, input) : null;
   if (instead !== null) return "do" in instead ? afterBackoff(instead, input) : instead;
   if (reason !== null) return wait("protected", `is kept: ${reason}`);
+  if (observed.hangsOn !== undefined) return { ...wait("deletion", deletionMessage(observed)), hangs: true };
   if (observed.deleting) return wait("deletion", deletionMessage(observed));
   const resident = objectToKeepIn(ref, input);
   if (resident !== null) return wait("protected", `is kept: it contains ${resident}`);

@@ -368,7 +368,7 @@ export class BundleReconciler {
       waitingOn: evaluation === null ? this.missingContent(bundleState, trust) : waitingReason(evaluation, decision),
       awaitedNode: evaluation?.awaitedNode ?? null,
       scaled: evaluation?.scaled ?? [],
-      kept: evaluation?.plan.leftOver.filter(isKept) ?? [],
+      kept: evaluation?.plan.leftOver.filter((each) => isKept(each) || each.hangs) ?? [],
     };
   }
 

@@ -16,6 +16,7 @@ import { missingQuoteErrors } from "./checks/encodings.ts";
 import { refuseSubmodule, withFilesOutsideGit } from "./checks/files-outside-git.ts";
 import { healthCheckErrors, withPortNumbers } from "./checks/health-checks.ts";
 import { checkHealthRules, kindsWithoutRule } from "./checks/health-rules.ts";
+import { helmDriverHarms } from "./checks/helm-driver.ts";
 import { dataWarnings, storageVersionWarnings } from "./checks/lasting-effects.ts";
 import { MissingRights } from "./checks/missing-rights.ts";
 import { checkMarksOfOtherTools } from "./checks/other-tools.ts";
@@ -191,7 +192,7 @@ export async function tryBuild(
     ...(await versionWarnings(folder, source, readHistory)),
   ];
   const warnings = [...new Set(found)];
-  const harms: Harm[] = [];
+  const harms: Harm[] = [...helmDriverHarms(files)];
   const unsigned = {
     manifest: policy,
     delegation: delegation ?? NO_DELEGATION,

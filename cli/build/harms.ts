@@ -10,7 +10,7 @@ import type { CliContext } from "../context.ts";
 import { combineErrors } from "./error-list.ts";
 
 /** The manual has a row for each kind. */
-export const HARM_KINDS = ["unsafe-move"] as const;
+export const HARM_KINDS = ["missing-platform", "unseen-helm-release", "unsafe-move"] as const;
 
 export const HARM_NAME: RegExp = /^[a-z][a-z0-9-]*:[\w.+/:-]+$/;
 

@@ -16,14 +16,14 @@ export class ImagePlatforms {
   }
 
   /**
-   * Returns the error `image` if the image is not built for the platform, and `unsupported` if it
-   * is an artifact. Returns null if it fits, and also if the registry does not say.
+   * Returns the error `image` if the image is not built for the platform or has lost that part, and
+   * `unsupported` if it is an artifact. Returns null if it fits, or if the registry does not say.
    */
   async mismatch({ ref, digest }: Image, platform: string): Promise<AppError | null> {
     const read = (part: string, kind: "manifest" | "config"): Promise<Uint8Array> => {
       const bytes = this.#documents.get(part) ?? fetchDocument(this.#registries, ref, part, kind);
       this.#documents.set(part, bytes);
-      return bytes;
+      return part === digest ? bytes : bytes.catch((error: unknown) => throwIfLost(error, platform));
     };
     try {
       await resolveImage(digest, platform, read);
@@ -34,4 +34,11 @@ export class ImagePlatforms {
       return code === "image" || code === "unsupported" ? new AppError(code, message, { where: ref, fix }) : null;
     }
   }
+}
+
+/** A clean-up of untagged manifests deletes the platforms of an image, and leaves its index. */
+function throwIfLost(error: unknown, platform: string): never {
+  if (!(error instanceof AppError) || error.code !== "not-found") throw error;
+  const message = `the registry has the image, but no longer its part for ${platform}`;
+  throw new AppError("image", message, { fix: "push the image again", cause: error });
 }

@@ -22,8 +22,8 @@ type Moves = TagMoves["moves"];
 const IMAGE_VALUE = /(?<=(?:^|[\s{,"'])image["']?:\s*["']?)[^\s"',{}]+/gm;
 
 /**
- * Sets the images of `--image` and of the tag policies, and adds missing digests and sizes to the lock.
- * Other digests are kept, so that a moved tag does not change a release.
+ * Sets the images of `--image` and of the tag policies, and adds missing digests and sizes to the
+ * lock. Other digests are kept, so that a moved tag does not change a release.
  */
 export async function updateImages(
   start: Draft,

@@ -66,11 +66,11 @@ export async function reviewRelease(
   context.printNotes("warning", await lackingValueWarnings(plan));
   await warnOfLostEffects(signing, plan);
   context.printNotes("warning", await revertedContentWarnings(signing, plan));
-  await checkImages(signing, plan, mirror);
+  const ofImages = await checkImages(signing, plan, mirror);
   const { moves, harms: ofMoves } = await reviewMoves(signing, plan, compareValues);
   context.printNotes("warning", plan.built.warnings);
   context.printNotes("warning", await lineEndingWarnings(plan.draft, plan.before?.manifest.source.commit));
-  const harms = [...(plan.isPublished ? [] : plan.built.harms), ...ofMoves];
+  const harms = [...(plan.isPublished ? [] : plan.built.harms), ...ofImages, ...ofMoves];
   if (plan.isRevert) warnOfHarms(context, harms, plan.built.acceptance);
   else refuseHarms(harms, plan.built.acceptance);
   return { moves, toSign };

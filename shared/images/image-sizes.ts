@@ -25,7 +25,9 @@ export function spaceOnNode({ mediaType, size }: Descriptor): number {
   return size + size * (/(?:gzip|zstd)$/.test(mediaType) ? USUAL_EXPANSION : 1);
 }
 
-/** Images share an unpacked layer only if they share all layers below it, so its id covers those. */
+/**
+ * Images share an unpacked layer only if they share all layers below it, so its id covers those.
+ */
 export function layerSizes(layers: readonly Descriptor[]): LayerSizes {
   const sizes = new Map<string, number>();
   let id = "";

@@ -121,6 +121,8 @@ export interface ObservedObject extends Fingerprint {
   deleting: boolean;
   /** Set only while the object is being deleted. */
   finalizers?: readonly string[];
+  /** Quotes the conditions of a Namespace whose deletion hangs. */
+  hangsOn?: string;
   /** A version that drops this object may be unable to run while the object still exists. */
   mayBeInTheWay?: true;
   /**

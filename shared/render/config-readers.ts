@@ -83,6 +83,26 @@ export function configReadsOf(object: KubeObject, which: "all" | "required" = "a
 }
 
 /**
+ * Returns the keys that an object's Pods mount as single files. If such a key is missing, the
+ * kubelet mounts an empty folder in its place, without an error.
+ */
+export function subPathReadsOf(object: KubeObject): ConfigRead[] {
+  const { namespace } = refOf(object);
+  return podTemplatesOf(object).flatMap(({ spec }) => {
+    const mounts = containersOf(spec).flatMap(({ container }) => objectsAt(container, "volumeMounts"));
+    return mounts.flatMap(({ name: mounted, subPath }): ConfigRead[] => {
+      const volume = objectsAt(spec, "volumes").find((each) => each["name"] === mounted) ?? {};
+      const kind = "secret" in volume ? "Secret" : "ConfigMap";
+      const source = objectAt(volume, kind === "Secret" ? "secret" : "configMap");
+      const name = source["secretName"] ?? source["name"];
+      // With `items`, the path is not a key, and the keys of the items are required anyway.
+      if (!subPath || typeof name !== "string" || source["optional"] === true || "items" in source) return [];
+      return [{ ref: { apiVersion: "v1", kind, namespace, name }, key: String(subPath) }];
+    });
+  });
+}
+
+/**
  * Adds each object's role in restarts. A workload's hash then covers the configuration that it
  * reads, so that the workload is applied again whenever that configuration changes. The data in the
  * cluster decides whether its Pods actually restart.

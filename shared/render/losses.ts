@@ -16,7 +16,7 @@ import {
   refOf,
 } from "../kubernetes/kube-object.ts";
 import { distinctLosses, type Loss } from "../messages/losses.ts";
-import { ALL_KEYS, configReadsOf } from "./config-readers.ts";
+import { ALL_KEYS, configReadsOf, subPathReadsOf } from "./config-readers.ts";
 import { BUILT_IN } from "./merge-keys.ts";
 import { containersOf, type PodTemplate, podTemplatesOf } from "./pod-template.ts";
 
@@ -79,7 +79,7 @@ export function offersOf(object: KubeObject): string[] {
 /**
  * The operator of a Certificate, ExternalSecret or SealedSecret writes the Secret that it names.
  */
-function secretsMadeBy(object: KubeObject): string[] {
+export function secretsMadeBy(object: KubeObject): string[] {
   if (Object.hasOwn(BUILT_IN, object.apiVersion) || !/Secret|Certificate/.test(object.kind)) return [];
   const [spec, ref] = [objectAt(object, "spec"), refOf(object)];
   const name = String(spec["secretName"] ?? objectAt(spec, "target")["name"] ?? ref.name);
@@ -91,7 +91,7 @@ export function needsOf(object: KubeObject): string[] {
   const { namespace } = refOf(object);
   const accounts = podTemplatesOf(object).map(({ spec }) => spec["serviceAccountName"] ?? "default");
   return [
-    ...configReadsOf(object, "required").map(({ ref, key }) =>
+    ...[...configReadsOf(object, "required"), ...subPathReadsOf(object)].map(({ ref, key }) =>
       key === ALL_KEYS ? identityOf(ref) : `the key ${key} of ${identityOf(ref)}`,
     ),
     // Kubernetes creates the account `default` again.

@@ -30,7 +30,9 @@ export interface Release {
   bundle?: object;
   /** More keys of the rollout file. With `false`, the version is only published. */
   rollout?: object | false;
-  /** Runs `skerry bundle lock` first, which records the sizes of the images that have only a tag. */
+  /**
+   * Runs `skerry bundle lock` first, which records the sizes of the images that have only a tag.
+   */
   locks?: boolean;
   /** A folder to publish to, instead of Git. */
   to?: string;

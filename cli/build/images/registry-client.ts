@@ -137,7 +137,9 @@ export class RegistryClient {
     throw partError(response, image, url);
   }
 
-  /** Returns true if Docker or Podman has a login for the image's registry. No registry is asked. */
+  /**
+   * Returns true if Docker or Podman has a login for the image's registry. No registry is asked.
+   */
   async hasLogin(image: string): Promise<boolean> {
     const name = parseImageReference(image);
     return name !== null && (await this.#login(name.host)) !== null;

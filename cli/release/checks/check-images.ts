@@ -14,6 +14,7 @@ import { askHub } from "../../agents/ask-hub.ts";
 import { type SiteAgent, siteAgents } from "../../agents/site-agents.ts";
 import { readBundleSource } from "../../build/bundle-source.ts";
 import { combineErrors } from "../../build/error-list.ts";
+import type { Harm } from "../../build/harms.ts";
 import { readLock } from "../../build/images/lock-file.ts";
 import { RegistryClient } from "../../build/images/registry-client.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
@@ -39,16 +40,16 @@ interface Use {
 }
 
 /**
- * Throws if an image cannot travel through the bundle's mirror, and warns if an image lacks the
- * architecture of a selected site, or if its registry refuses it. All this must be known before
- * anything is pushed. The images of a published version have travelled already, but the version may
- * now go to other sites.
+ * Throws if an image cannot travel through the bundle's mirror, and warns if its registry refuses
+ * it. Returns a harm for each image that lacks the architecture of a selected site. All this must
+ * be known before anything is pushed. The images of a published version have travelled already, but
+ * the version may now go to other sites.
  */
-export async function checkImages(signing: SigningContext, plan: ReleasePlan, { to }: MirrorOptions): Promise<void> {
+export async function checkImages(signing: SigningContext, plan: ReleasePlan, { to }: MirrorOptions): Promise<Harm[]> {
   const { context } = signing;
   const { draft, built } = plan;
   const { images } = built.manifest;
-  if (images.length === 0) return;
+  if (images.length === 0) return [];
   const file = `${draft.path}/bundle.yaml`;
   const { imageMirror } = readBundleSource((await readCommittedText(draft, file)) ?? "", file);
   const registries = new RegistryClient(context.env);
@@ -72,16 +73,17 @@ export async function checkImages(signing: SigningContext, plan: ReleasePlan, { 
       const errors = await Promise.all(fresh.map((image) => mirrorErrors(image, imageMirror.platforms, platforms)));
       if (errors.flat().length > 0) throw combineErrors(errors.flat());
     }
-    const check = async (image: Image, own: readonly Use[]): Promise<string[]> => {
+    const check = async (image: Image, own: readonly Use[]): Promise<Harm[]> => {
       const unproven = own.filter(({ isRunning }) => !isRunning);
       // Sites need no registry for an image in the mirror, and a digest by hand may need a login.
       const isPulled = imageMirror === undefined && locked.includes(image.digest);
       const refusals = isPulled ? await refusalWarnings(image, registries, draft.path) : [];
-      if (refusals.length > 0) return refusals;
-      return (await Promise.all(unproven.map((use) => architectureWarnings(use, platforms)))).flat();
+      context.printNotes("warning", refusals);
+      if (refusals.length > 0) return [];
+      return (await Promise.all(unproven.map((use) => platformHarms(use, platforms)))).flat();
     };
     const byImage = [...Map.groupBy(uses, ({ image }) => image)];
-    context.printNotes("warning", (await Promise.all(byImage.map(([image, own]) => check(image, own)))).flat());
+    return (await Promise.all(byImage.map(([image, own]) => check(image, own)))).flat();
   } finally {
     registries.close();
   }
@@ -107,11 +109,18 @@ async function refusalWarnings({ ref, digest }: Image, registries: RegistryClien
   }
 }
 
-async function architectureWarnings({ image, architecture, sites }: Use, platforms: ImagePlatforms): Promise<string[]> {
+async function platformHarms({ image, architecture, sites }: Use, platforms: ImagePlatforms): Promise<Harm[]> {
   const error = await platforms.mismatch(image, `linux/${architecture}`);
   if (error?.code !== "image") return [];
   return [
-    `${image.ref}: ${error.message}. These sites have ${architecture} nodes, so the update will fail there: ${listFirst(await sites(), LISTED_SITES)}`,
+    {
+      kind: "missing-platform",
+      subject: `${image.ref.split("/").at(-1)}-${architecture}`,
+      details: image.digest,
+      message: `${error.message}. These sites have ${architecture} nodes, so the update would fail there: ${listFirst(await sites(), LISTED_SITES)}`,
+      fix: error.fix ?? "",
+      where: image.ref,
+    },
   ];
 }
 

@@ -445,7 +445,7 @@ describe("a download that lacks disk space", () => {
 
   it("says why the Pod that gets images deleted is refused", async () => {
     const { site, endRound } = await crampedSite();
-    site.faults.set("Pod", new KubeError("invalid", "policy read-only denies it", { status: 422, reason: "Invalid" }));
+    site.faults.set("Pod", new KubeError("policy", "policy read-only denies it", { status: 422, reason: "Invalid" }));
     await endRound(17);
     expect(await endRound(17)).toMatch(/more are free.* is refused: policy read-only denies it true$/);
   });

@@ -48,6 +48,14 @@ async function pass(names: readonly string[]): Promise<string[]> {
 /** Far more objects than requests that run in parallel. */
 const BUNDLE = Array.from({ length: 50 }, (_, n) => `o${n}`);
 
+it("a broken APIService pauses only the requests for its own API group", async () => {
+  answer = ({ kind }) => (kind === "Till" ? refusal("server", 503)() : null);
+  const till = { ...configMap("till"), apiVersion: "shop.example.com/v1", kind: "Till" };
+  for (const _ of BUNDLE) await kube.apply(till, APPLY).catch(() => {});
+  expect(requests).toHaveLength(8);
+  expect(new Set(await pass(BUNDLE))).toEqual(new Set(["applied"]));
+});
+
 describe("an API server that does not answer", () => {
   it.each([
     ["throttled", 429],

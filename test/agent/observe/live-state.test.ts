@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { type Kube, KubeError, type WatchOptions } from "../../../agent/kube/kube.ts";
 import { CronRuns } from "../../../agent/observe/cron-runs.ts";
+import type { ForeignPod } from "../../../agent/observe/foreign-pod.ts";
 import { LiveState } from "../../../agent/observe/live-state.ts";
 import { type KubeObject, unseenReason } from "../../../shared/kubernetes/kube-object.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -399,6 +400,7 @@ describe("the Jobs of CronJobs", () => {
       random: () => 1,
       log: quiet,
       onChange: () => onChange(),
+      podsOf: (job) => (job.endsWith("/running-1") ? [{ isPending: false } as ForeignPod] : []),
       onFailure: (failure) => void (failure.kind === "job" && failed.push(failure.run.cronJob)),
     });
     runs.watch("shop");
@@ -422,6 +424,18 @@ describe("the Jobs of CronJobs", () => {
     synced("2");
     for (const name of ["during", "after", "deleted"]) tell(name, true);
     expect(failed).toEqual(["batch/v1 CronJob shop/during", "batch/v1 CronJob shop/after"]);
+  });
+
+  it("count as failed once, if they cannot start for ten minutes", async () => {
+    for (const name of ["stalled", "running"]) tell(name);
+    synced("1");
+    clock.advance(599_000);
+    expect(failed).toEqual([]);
+    clock.advance(1_000);
+    expect(failed).toEqual(["batch/v1 CronJob shop/stalled"]);
+    tell("stalled", true);
+    clock.advance(600_000);
+    expect(failed).toHaveLength(1);
   });
 
   it("are reported as forbidden until the agent gets the right to watch them", async () => {

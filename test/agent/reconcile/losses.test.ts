@@ -102,6 +102,31 @@ test("what worked before an update outlasts a restart, and an update that interr
   expect(await lossesAfter(site, 3, [till(), web("tlil")])).toEqual([WEB]);
 });
 
+test("a key that another bundle mounts with `subPath` is missed", async () => {
+  const site = await openShop();
+  await reach(site, "committed", 1, [till(), prices()]);
+  const containers = [
+    { name: "office", image: IMAGE, volumeMounts: [{ name: "prices", mountPath: "/tea", subPath: "tea" }] },
+  ];
+  runNextTo(site, withPod(deployment("office", "ready"), { ...READS_PRICES, containers }));
+  expect(await lossesAfter(site, 2, [till(), { ...prices(), data: { chai: "1" } }])).toEqual([
+    "Deployment shop/office of office cannot start a new Pod without the key tea of ConfigMap shop/prices",
+  ]);
+});
+
+test.each([
+  ["nobody has created", [], ["CronJob shop/report cannot start a new Pod without ConfigMap shop/prices"]],
+  ["somebody has created at the site", [prices()], []],
+])("a CronJob that newly needs a ConfigMap that %s", async (_, present, losses) => {
+  const site = await openShop();
+  await reach(site, "committed", 1, [till()]);
+  for (const object of present) await site.kube.apply(object, { manager: "kubectl", force: true, dryRun: false });
+  const pod = { ...READS_PRICES, restartPolicy: "Never", containers: [{ name: "report", image: IMAGE }] };
+  const spec = { schedule: "0 0 1 * *", jobTemplate: { spec: { template: { spec: pod } } } };
+  const report = { ...inShop("CronJob", "report", { spec }), apiVersion: "batch/v1" };
+  expect(await lossesAfter(site, 2, [till(), report])).toEqual(losses);
+});
+
 test("a revert ends a loss, and reports its own", async () => {
   const site = await openShop();
   await reach(site, "committed", 1, [till(), web("till")]);

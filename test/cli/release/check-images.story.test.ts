@@ -14,6 +14,8 @@ import { ADA, addSites, releaseFleet } from "./release-fleet.ts";
 
 const AMD = imageOf([noise("amd", 100)]);
 const BOTH = imageOf([noise("both", 100)], ["amd64", "arm64"]);
+/** A clean-up of untagged manifests has left only the index of this image. */
+const CLEANED = imageOf([noise("cleaned", 100)], ["amd64", "arm64"]);
 
 /** Returns the host of a registry that has these documents. */
 async function registryWith(documents: readonly Buffer[], tags: Record<string, string> = {}): Promise<string> {
@@ -31,9 +33,10 @@ async function registryWith(documents: readonly Buffer[], tags: Record<string, s
 const tillWith = (image: string, podSpec = ""): string =>
   TILL_YAML.replace(/image: .*/, `image: ${image}`).replace(/^( *)containers:/m, `$1${podSpec}\n$&`);
 
-test("a dry run names the selected sites whose architecture an image lacks", async () => {
-  const tags = { "till:amd": AMD.digest, "till:both": BOTH.digest };
-  const host = await registryWith([...AMD.blobs.values(), ...BOTH.blobs.values()], tags);
+test("a release refuses an image that lacks the architecture of selected sites, and names these", async () => {
+  const tags = { "till:amd": AMD.digest, "till:both": BOTH.digest, "till:cleaned": CLEANED.digest };
+  const index = CLEANED.blobs.get(CLEANED.digest) as Buffer;
+  const host = await registryWith([...AMD.blobs.values(), ...BOTH.blobs.values(), index], tags);
   const fleet = await releaseFleet();
   await addSites(fleet, { pc: "role: store", pi: "role: store", depot: "role: depot, ring: lab" });
   await fleet.write("rollouts/pos.yaml", "kind: Rollout/v1\nbundle: pos\nversion: 1.4.2\nsites: { role: store }\n");
@@ -44,24 +47,30 @@ test("a dry run names the selected sites whose architecture an image lacks", asy
   hub.show({ members, runs: [] });
   const { url } = await serveApi(hub, { token: "a-long-random-word" });
   const env = { SKERRY_HUB: url };
-  let printed: string[] = [];
-  const warnings = async (till: string): Promise<string[]> => {
+  const refusalsOf = async (till: string): Promise<string[]> => {
     await fleet.write("bundles/pos/manifests/till.yaml", till);
     const err: string[] = [];
-    printed = [];
-    const output = { print: (line: string) => printed.push(line), printError: (line: string) => err.push(line) };
+    const output = { print: () => {}, printError: (line: string) => err.push(line) };
     const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
-    expect(await runSkerry(["release", "pos", "--dry-run"], environment), err.join("\n")).toBe(0);
-    return err.filter((line) => line.includes("not built for"));
+    const code = await runSkerry(["release", "pos", "--dry-run"], environment);
+    const refusals = err.join("\n").match(/(?:the image is not built|the registry has the image).*there: \w+/g) ?? [];
+    expect(code, err.join("\n")).toBe(refusals.length === 0 ? 0 : 1);
+    return refusals;
   };
   const lacking = [
-    `warning: ${host}/till:amd: the image is not built for linux/arm64, only for linux/amd64. These sites have arm64 nodes, so the update will fail there: pi`,
+    "the image is not built for linux/arm64, only for linux/amd64. These sites have arm64 nodes, so the update would fail there: pi",
   ];
   // A release waits only a few seconds for the hub.
   for (const image of ["till:amd", `till:amd@${AMD.digest}`])
-    await waitFor(async () => expect(await warnings(tillWith(`${host}/${image}`))).toEqual(lacking));
-  expect(await warnings(tillWith(`${host}/till:both`))).toEqual([]);
-  expect(await warnings(tillWith(`${host}/till:amd`, "nodeSelector: { kubernetes.io/arch: amd64 }"))).toEqual([]);
+    await waitFor(async () => expect(await refusalsOf(tillWith(`${host}/${image}`))).toEqual(lacking));
+  await waitFor(async () =>
+    expect((await refusalsOf(tillWith(`${host}/till:cleaned`))).toSorted()).toEqual([
+      expect.stringMatching(/no longer its part for linux\/amd64.* pc$/),
+      expect.stringMatching(/no longer its part for linux\/arm64.* pi$/),
+    ]),
+  );
+  expect(await refusalsOf(tillWith(`${host}/till:both`))).toEqual([]);
+  expect(await refusalsOf(tillWith(`${host}/till:amd`, "nodeSelector: { kubernetes.io/arch: amd64 }"))).toEqual([]);
 
   // The version is published for the stores, and then gets a rollout for the depot.
   await fleet.write("bundles/pos/manifests/till.yaml", tillWith(`${host}/till:amd`));
@@ -69,9 +78,8 @@ test("a dry run names the selected sites whose architecture an image lacks", asy
   await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}rollouts: [depot]\n`);
   await fleet.write("rollouts/depot.yaml", "kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: { role: depot }\n");
   await waitFor(async () =>
-    expect(await warnings(tillWith(`${host}/till:amd`))).toEqual([expect.stringMatching(/fail there: depot$/)]),
+    expect(await refusalsOf(tillWith(`${host}/till:amd`))).toEqual([expect.stringMatching(/fail there: depot$/)]),
   );
-  expect(printed.join("\n")).toContain("use the published pos@1.4.2");
 });
 
 test("an artifact that cannot travel through the mirror is refused before anything is pushed", async () => {

@@ -121,7 +121,7 @@ export const REVERT_DRILLS: readonly RealDrill[] = [
     namedBy: ANY_TROUBLE,
   },
   {
-    name: "Has a CronJob whose Pod cannot start",
+    name: "Has a monthly CronJob whose image is missing",
     running: pos(till(), report("works")),
     released: pos(till(), report("missing")),
     afterwards: letMonthEnd,

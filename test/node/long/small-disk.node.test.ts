@@ -6,7 +6,9 @@ import { useShop } from "../shop.ts";
 import { eventually } from "../wait.ts";
 import { webApp } from "../web-app.ts";
 
-/** The kubelet deletes about three of these images every 5 minutes, so 50 releases take 90 minutes. */
+/**
+ * The kubelet deletes about three of these images every 5 minutes, so 50 releases take 90 minutes.
+ */
 const RELEASES = Number(process.env["SKERRY_RELEASES"] ?? 50);
 const ROUNDS_MS = 1_800_000;
 
@@ -24,7 +26,9 @@ stringData: { .dockerconfigjson: '${LOGIN}' }
 const shop = useShop();
 const { node, fleet, registry } = shop;
 
-/** Packed and unpacked, each image takes 8 % of the disk, and shares almost nothing with the others. */
+/**
+ * Packed and unpacked, each image takes 8 % of the disk, and shares almost nothing with the others.
+ */
 async function release(version: string, script?: string): Promise<string> {
   const files = { compressible: `${version}\n`.repeat(25e6).slice(0, 150e6) };
   const image = await registry.pushApp(`till:${version}`, {
@@ -49,7 +53,9 @@ async function freePercent(): Promise<number> {
   return (100 * free) / all;
 }
 
-/** Waits for a state, and fails at once if the disk has needed a person or has come under pressure. */
+/**
+ * Waits for a state, and fails at once if the disk has needed a person or has come under pressure.
+ */
 async function withoutTrouble(isDone: () => Promise<boolean>): Promise<void> {
   const trouble = await eventually(async () => {
     const { bundles } = await shop.status();

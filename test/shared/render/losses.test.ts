@@ -68,6 +68,20 @@ function losses(edits: Edits): string {
   return found.map(({ object, kind, what }) => `${object.split("/").at(-1)} ${kind} ${what}`.trim()).join("; ");
 }
 
+test.each([
+  [{}, ["the key tea of ConfigMap shop/prices"]],
+  [{ optional: true }, []],
+  [{ items: [{ key: "tax", path: "tea" }] }, []],
+])("renaming a key that a volume with %j mounts by its `subPath` loses %j", (source, lost) => {
+  const spec = {
+    volumes: [{ name: "prices", configMap: { name: "prices", ...source } }],
+    containers: [{ volumeMounts: [{ name: "prices", subPath: "tea" }] }],
+  };
+  const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "office", namespace: "shop" }, spec };
+  const found = forecastLosses([...objectsWith({}), pod], [...objectsWith({ "tea: b": "chai: b" }), pod]);
+  expect(found.map(({ what }) => what)).toEqual(lost);
+});
+
 const affinity = (rule: string) =>
   `affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [${rule}] }] } } }, nodeSelector`;
 
