@@ -1,6 +1,7 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { hubWebAddress } from "../../shared/documents/join-file.ts";
 import { webAddressOf } from "../../shared/documents/root.ts";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { FileAnswer, FileRequest } from "../../shared/messages/mirror-file.ts";
 import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
@@ -59,6 +60,8 @@ export class HubAccess implements HubConnection {
    * attempt has ended.
    */
   private problem: string | null = null;
+  /** When the last connection ended. It is null while there is one, and before the first one. */
+  private lostAt: string | null = null;
   private attempts = { isAnswered: false, failures: 0 };
   /** Counts the connections. `answered` is the last one on which the hub has answered. */
   private readonly connections = { opened: 0, answered: 0 };
@@ -97,13 +100,14 @@ export class HubAccess implements HubConnection {
 
   /** `heardAt` is the time of the hub's last answer. Returns null if the site uses no hub. */
   status(heardAt: string | null): Status["hub"] {
-    const { address, connected, problem } = this;
+    const { address, connected, problem, lostAt } = this;
     if (address === null) return null;
     const transport = connected && this.link?.network?.transport;
     return {
       url: this.url ?? address.hubs[0].url,
       connected,
       heardAt,
+      ...(lostAt !== null && { lostAt }),
       ...(transport && { transport }),
       ...(problem !== null && { problem }),
     };
@@ -252,12 +256,14 @@ export class HubAccess implements HubConnection {
       onUp: (url) => {
         this.url = url;
         this.connections.opened += 1;
+        this.lostAt = null;
         setProblem(null);
         onUp();
       },
       onDown: (problem) => {
         setProblem(problem);
         if (this.link === link) this.attempts = { isAnswered: false, failures: this.attempts.failures + 1 };
+        if (this.connections.opened > 0 && !this.connected) this.lostAt ??= formatTimestamp(site.clock.now());
         if (this.deps.isPaused()) this.onPauseChange();
         void this.askInstalledAddress();
       },

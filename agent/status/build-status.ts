@@ -1,7 +1,8 @@
-import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { asWaitingOn } from "../../shared/messages/blocked.ts";
 import type { ReportedCrashes } from "../../shared/messages/crashes.ts";
 import { VERSION } from "../../shared/version.ts";
+import { compareVersions } from "../../shared/version-order.ts";
 import type { HeldStatus } from "../hold/hold-tracker.ts";
 import type { UnnumberedReport } from "../hub-link/report.ts";
 import type { AgentStore, BundleState } from "../store/store.ts";
@@ -88,6 +89,7 @@ function bundleStatus(
   const images = agent?.latest?.images?.find((entry) => entry.bundle === bundle);
   const crashes = agent?.crashesOf?.(bundle);
   const kept = (agent?.latest?.kept ?? []).filter((entry) => entry.bundle === bundle);
+  const newer = state && newerVersion(state, store);
   const nameOf = (digest: string) =>
     store.versions().find((version) => version.digest === digest)?.version ?? digest.slice(0, 12);
   return {
@@ -97,6 +99,7 @@ function bundleStatus(
     since: state?.since ?? null,
     objects: reported?.objects ?? null,
     wanted: assigned === undefined || assigned.digest === state?.running.digest ? null : assigned.version,
+    ...(newer !== undefined && { newer }),
     waitingOn: refusal === undefined ? (waitingOn ?? null) : `it was refused (${refusal.code}): ${refusal.words}`,
     ...(block !== undefined && refusal === undefined && { blocked: { reason: block.reason, message: block.message } }),
     ...(images !== undefined && { images: { state: images.state, message: images.message } }),
@@ -114,6 +117,17 @@ function bundleStatus(
     })),
     marks: store.versionMarks().get(bundle) ?? null,
   };
+}
+
+/** A version that the site has committed and left was reverted, so the site does not lack it. */
+function newerVersion({ bundle, running, failed = [] }: BundleState, store: AgentStore): string | undefined {
+  const highest = store.versionMarks().get(bundle)?.pair ?? running.pair;
+  return store
+    .versions()
+    .filter((each) => each.bundle === bundle && !failed.some(({ digest }) => digest === each.digest))
+    .filter((each) => compareVersions(each, running) > 0 && compareVersionOrder(each.pair, highest) > 0)
+    .toSorted(compareVersions)
+    .at(-1)?.version;
 }
 
 /** A connected hub knows better than the last drive, because a person can start a version again. */

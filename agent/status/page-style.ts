@@ -19,16 +19,19 @@ h3 { display: flex; flex-wrap: wrap; gap: 8px; align-items: baseline; font-size:
 details { margin-top: 28px; }
 summary { padding: 8px 0; color: var(--link); cursor: pointer; }
 .soft { color: var(--soft); font-weight: 400; }
-.good, .committed { color: var(--good); } .moving, .applying, .verifying { color: var(--moving); } .held { color: var(--held); }
-.warn, .reverting, .reverted { color: var(--warn); } .bad, .failed, .stuck { color: var(--bad); } .absent { color: var(--soft); }
+.good { color: var(--good); } .moving { color: var(--moving); } .held { color: var(--held); }
+.warn { color: var(--warn); } .bad { color: var(--bad); }
+.summary { margin: 16px 0 0; list-style: none; }
+.summary li { display: flex; gap: 10px; padding: 2px 0; }
+section > ol { margin: 0; list-style-position: inside; }
 .mark { flex: none; width: 1.2em; text-align: center; }
 .state { font-size: 13px; font-weight: 600; }
-article, section > dl, form { background: var(--panel); border: 1px solid var(--line); border-radius: 8px; padding: 12px 14px; }
+article, section > dl, section > ol, .summary, form { background: var(--panel); border: 1px solid var(--line); border-radius: 8px; padding: 12px 14px; }
 article + article { margin-top: 10px; }
 article dl { margin-top: 6px; }
 dl > div { display: grid; grid-template-columns: 8.5em 1fr; gap: 10px; padding: 2px 0; }
 dt { color: var(--soft); }
-p + form, article + p { margin-top: 8px; }
+p + form { margin-top: 8px; }
 form { display: flex; flex-wrap: wrap; gap: 10px 14px; align-items: end; }
 label { display: grid; gap: 2px; color: var(--soft); font-size: 13px; }
 label:first-of-type { flex: 1 1 14em; }

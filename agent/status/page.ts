@@ -1,16 +1,19 @@
 import { hash } from "node:crypto";
 import { formatDuration } from "../../shared/format-duration.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import { runningProblem } from "../../shared/messages/blocked.ts";
 import { describeProblem } from "../../shared/messages/report.ts";
+import { SCRIPT } from "./page-script.ts";
 import { STYLE } from "./page-style.ts";
-import { type BundleStatus, headlineOf, printable, type Status, updateName } from "./status.ts";
+import { conditionOf, type Fact, hasRolledBack, headlineOf, plainFacts } from "./plain-facts.ts";
+import { type BundleStatus, printable, type Status, updateName } from "./status.ts";
 import { bundleRows, type Row, refusalRows, siteRows, timeOf, waitingRows, whyNoVersion } from "./text.ts";
 
 /**
  * Renders the site page. The page loads nothing from elsewhere, and needs JavaScript only to
- * refresh itself. `token` protects the form against cross-site requests.
+ * refresh itself. `failure` says why the last form had no effect.
  */
-export function renderPage(status: Status, token: string): string {
+export function renderPage(status: Status, failure?: string): string {
   const title = `${status.name ?? status.site}: ${headlineOf(status).text}`;
   return `<!doctype html>
 <html lang="en">
@@ -23,47 +26,19 @@ export function renderPage(status: Status, token: string): string {
 </head>
 <body>
 <main>
+${failure === undefined ? "" : `<p class="bad" role="alert">Nothing was changed: ${escaped(failure)}</p>`}
+<div id="known">
 ${siteFacts(status)}
-${status.joining === undefined ? section("hold", "Postpone updates", holdForm(status, token)) : ""}
+${status.joining === undefined ? section("hold", "Postpone updates", holdForm(status)) : ""}
 ${status.joining === undefined ? technicalDetails(status) : ""}
+</div>
+<div id="silent" hidden>${silence(status)}</div>
 </main>
 <script>${SCRIPT}</script>
 </body>
 </html>
 `;
 }
-
-/**
- * Writes times in the reader's zone, and replaces the facts every few seconds. The form keeps its
- * unsent text, and the details stay open.
- */
-const SCRIPT = `
-const localize = (page) => {
-  for (const time of page.querySelectorAll("time"))
-    time.textContent = new Date(time.dateTime).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
-};
-const refresh = async () => {
-  if (document.hidden) return;
-  const facts = document.getElementById("facts");
-  try {
-    const answer = await fetch("/", { headers: { accept: "text/html" } });
-    const page = new DOMParser().parseFromString(await answer.text(), "text/html");
-    if (!answer.ok || page.getElementById("facts") === null) throw new Error();
-    if (page.getElementById("facts").dataset.held !== facts.dataset.held) return location.reload();
-    localize(page);
-    document.title = page.title;
-    for (const id of ["facts", "details"]) {
-      const [shown, fresh] = [document.getElementById(id), page.getElementById(id)];
-      if (shown && fresh.innerHTML !== shown.innerHTML) shown.replaceWith(fresh);
-    }
-  } catch {
-    facts.querySelector("#asof").textContent = "The agent does not answer. This page may be out of date.";
-  }
-};
-localize(document);
-setInterval(refresh, 5000);
-document.addEventListener("visibilitychange", refresh);
-`;
 
 /**
  * Allows the page's own script and style by their hashes. A nonce would differ in each copy that
@@ -75,8 +50,7 @@ export function pagePolicy(): string {
 }
 
 function siteFacts(status: Status): string {
-  const { tone, text } = headlineOf(status);
-  const { joining, held, name, site, waiting = [] } = status;
+  const { joining, held, waiting = [] } = status;
   // This value tells the script which form the page has, so that it can reload the page when that
   // changes.
   const form = joining !== undefined ? "none" : held === null ? "no" : "yes";
@@ -91,11 +65,9 @@ function siteFacts(status: Status): string {
         ),
   );
   return `<div id="facts" data-held="${form}">
-<header>
-<p class="site">${escaped(name ?? site)}${name === undefined ? "" : ` <span class="soft">${escaped(site)}</span>`}</p>
-<h1 class="${tone}"><span class="mark" aria-hidden="true">${MARK[tone]}</span>${escaped(text)}</h1>
-<p class="soft" id="asof">As of ${withTimes(timeOf(status))}</p>
-</header>
+${header(status, headlineOf(status))}
+<p class="soft">As of ${withTimes(timeOf(status))}</p>
+${joining === undefined ? summary(status) : ""}
 ${updates.length === 0 ? "" : section("waiting", "Waiting to start", updates.join("\n"))}
 ${joining === undefined ? applicationsSection(status) : section("site", "Machine", list(siteRows(status)))}
 </div>`;
@@ -103,47 +75,84 @@ ${joining === undefined ? applicationsSection(status) : section("site", "Machine
 
 const MARK = { good: "✓", moving: "→", held: "‖", warn: "!", bad: "✕" } as const;
 
-const STATE_LABELS: Readonly<Record<BundleStatus["state"], string>> = {
-  absent: "",
-  applying: "installing",
-  verifying: "being checked",
-  committed: "running",
-  reverting: "rolling back",
-  reverted: "rolled back",
-  failed: "failed",
-  stuck: "needs help",
-};
+function header({ name, site }: Status, { tone, text }: Fact): string {
+  return `<header>
+<p class="site">${escaped(name ?? site)}${name === undefined ? "" : ` <span class="soft">${escaped(site)}</span>`}</p>
+<h1 class="${tone}">${mark(tone)}<span>${withTimes(text)}</span></h1>
+</header>`;
+}
+
+function mark(tone: Fact["tone"]): string {
+  return `<span class="mark ${tone}" aria-hidden="true">${MARK[tone]}</span>`;
+}
+
+/** The script shows this in place of everything else while the agent does not answer. */
+function silence(status: Status): string {
+  return `${header(status, { tone: "bad", text: "The agent does not answer" })}
+<p>So this page cannot say whether the applications work. They keep running without the agent.</p>
+${helpDesk(status, ["The page of the agent does not answer."], "silent-help")}`;
+}
+
+/** Shows the three facts, and what to tell the help desk unless all is well. */
+function summary(status: Status): string {
+  const facts: Fact[] = Object.values(plainFacts(status));
+  const items = facts.map(({ tone, text }) => `<li>${mark(tone)}<span>${withTimes(text)}.</span></li>`);
+  const trouble = facts.filter(({ tone }) => tone !== "good").map(({ text }) => `${text}.`);
+  const help = trouble.length === 0 ? "" : helpDesk(status, [...trouble, ...detailsForHelpDesk(status)], "help");
+  return `<ul class="summary">${items.join("")}</ul>\n${help}`;
+}
+
+function detailsForHelpDesk({ hub, problem, bundles }: Status): string[] {
+  const installed = bundles.flatMap(({ bundle, version }) => (version === null ? [] : `${bundle} ${version}`));
+  const lines: string[] = [];
+  if (problem !== undefined) lines.push(`The agent ${describeProblem(problem)}.`);
+  if (hub?.problem !== undefined) lines.push(`The last attempt to connect has failed: ${hub.problem}.`);
+  if (installed.length > 0) lines.push(`This site has ${listFirst(installed, MAX_READ_OUT)}.`);
+  return lines;
+}
+
+/** Nobody wants to read more applications than this over the phone. */
+const MAX_READ_OUT = 3;
+
+function helpDesk({ name, site }: Status, lines: readonly string[], id: string): string {
+  const all = [`This is ${name === undefined ? "" : `${name}, `}site ${site}.`, ...lines];
+  const items = all.map((line) => `<li>${withTimes(line)}</li>`);
+  return section(id, "If you call the help desk, say", `<ol>${items.join("")}</ol>`);
+}
 
 /** These rows say whether something is wrong. The other rows are only in the technical details. */
-const TROUBLE: ReadonlySet<string> = new Set(["desired", "waiting", "images", "last crash", "scaled", "lost"]);
+const TROUBLE: ReadonlySet<string> = new Set([
+  "desired",
+  "problem",
+  "waiting",
+  "images",
+  "last crash",
+  "scaled",
+  "lost",
+]);
 
 function applicationsSection(status: Status): string {
-  const { bundles, waiting = [], hub } = status;
-  const cards = bundles.map((bundle) => {
-    const { version, state, since } = bundle;
-    // The section above already says why an update waits.
-    const isExplained = waiting.some((update) => update.bundle === bundle.bundle) && bundle.blocked?.reason === "held";
-    const { blocked: _, ...running } = { ...bundle, wanted: null, waitingOn: runningProblem(bundle) };
-    const rows = bundleRows(isExplained ? running : bundle).filter(([label]) => TROUBLE.has(label));
-    const label = ` <span class="state ${state}">${STATE_LABELS[state]}</span>`;
-    return card(
-      bundle.bundle,
-      version ?? whyNoVersion(bundle),
-      label,
-      since === null ? rows : [["since", since], ...rows],
-    );
+  const cards = status.bundles.map((bundle) => {
+    const { version, since } = bundle;
+    const rows = troubleRows(bundle, status);
+    if (version === null) return card(bundle.bundle, whyNoVersion(bundle), "", rows);
+    const { tone, text } = conditionOf(bundle);
+    const label = ` <span class="state ${tone}">${text}</span>`;
+    return card(bundle.bundle, version, label, since === null ? rows : [["installed", since], ...rows]);
   });
-  const notes = [
-    ...(status.problem === undefined ? [] : [`The agent ${describeProblem(status.problem)}`]),
-    ...(hub === null || hub.connected
-      ? []
-      : ["This site is not connected to its operator. What is installed keeps running."]),
-  ];
-  const content = [
-    ...cards,
-    ...[...(cards.length === 0 ? ["None yet."] : []), ...notes].map((note) => `<p class="soft">${escaped(note)}</p>`),
-  ];
-  return section("bundles", "Installed", content.join("\n"));
+  return section("bundles", "Installed", cards.join("\n") || '<p class="soft">None yet.</p>');
+}
+
+function troubleRows(bundle: BundleStatus, { waiting = [] }: Status): Row[] {
+  const { blocked, ...running } = { ...bundle, wanted: null, waitingOn: runningProblem(bundle) };
+  const isTrouble = ([label]: Row): boolean => TROUBLE.has(label);
+  if (hasRolledBack(bundle)) {
+    const update: Row = ["update", `${bundle.wanted ?? "A change"} has failed here, and was rolled back`];
+    return [...bundleRows(running).filter(isTrouble), update];
+  }
+  // The section above already says why an update waits.
+  const isExplained = waiting.some((update) => update.bundle === bundle.bundle) && blocked?.reason === "held";
+  return bundleRows(isExplained ? running : bundle).filter(isTrouble);
 }
 
 function technicalDetails(status: Status): string {
@@ -174,19 +183,18 @@ function card(bundle: string, version: string, label: string, rows: readonly Row
   return `<article><h3>${escaped(bundle)} <span>${escaped(version)}</span>${label}</h3>${list(rows)}</article>`;
 }
 
-function holdForm({ held, owner }: Status, token: string): string {
-  const hidden = `<input type="hidden" name="token" value="${token}">`;
+function holdForm({ held, owner }: Status): string {
   if (held !== null) {
     const { words, heldForSeconds, leftSeconds } = held;
     const end =
       leftSeconds === null ? "lasts until you end it" : `ends in ${formatDuration(leftSeconds)} at the latest`;
     return `<p>Updates have been on hold for ${formatDuration(heldForSeconds)}: ${escaped(words)}. The hold ${end}.</p>
-<form method="post" action="/release">${hidden}<button>End the hold</button></form>`;
+<form method="post" action="/release"><button>End the hold</button></form>`;
   }
   const durations = HOLD_TIMES.map(([value, label]) => `<option value="${value}">${label}</option>`).join("");
   const stopped = owner === undefined ? "no new version starts" : "no new version, restart or action starts";
   return `<p class="soft">During a hold ${stopped}. What runs is still watched and repaired.</p>
-<form method="post" action="/hold">${hidden}
+<form method="post" action="/hold">
 <label>Reason<input name="reason" maxlength="120" autocomplete="off"></label>
 <label>Duration<select name="for">${durations}</select></label>
 <button>Hold updates</button>

@@ -1,4 +1,3 @@
-import { randomBytes, timingSafeEqual } from "node:crypto";
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { createServer, type IncomingMessage, type RequestListener, type Server } from "node:http";
 import { isIP } from "node:net";
@@ -39,16 +38,16 @@ const MAX_BODY_LENGTH = 4096;
  */
 export function serveStatus(deps: StatusServerDeps, at: { listen: string | null; socket: string }): () => void {
   const listener =
-    (token: string | null): RequestListener =>
+    (door: Door): RequestListener =>
     async (request, response) => {
-      const { status, body, headers } = await answerTo(request, deps, token).catch((error: unknown) => {
+      const { status, body, headers } = await answerTo(request, deps, door).catch((error: unknown) => {
         deps.log.error({ words: formatError(error) }, "status request failed");
         return text(500, formatError(error));
       });
       response.writeHead(status, { ...HEADERS, ...headers }).end(body);
     };
-  const stops = [listenAt(deps, at.socket, listener(null))];
-  if (at.listen !== null) stops.push(listenAt(deps, at.listen, listener(randomBytes(16).toString("hex"))));
+  const stops = [listenAt(deps, at.socket, listener("socket"))];
+  if (at.listen !== null) stops.push(listenAt(deps, at.listen, listener("port")));
   return () => {
     for (const stop of stops) stop();
   };
@@ -113,7 +112,8 @@ interface Answer {
 const HEADERS = {
   "cache-control": "no-store",
   "x-content-type-options": "nosniff",
-  "referrer-policy": "no-referrer",
+  // With `no-referrer`, a browser would not say from which page a form comes.
+  "referrer-policy": "same-origin",
   "cross-origin-resource-policy": "same-origin",
   "x-frame-options": "DENY",
 };
@@ -128,17 +128,17 @@ function json(value: object): Answer {
 
 const NOT_FOUND = text(404, "not found");
 
-/**
- * `token` is the value that a form must contain. It is null at the socket, which only commands use.
- */
-async function answerTo(request: IncomingMessage, deps: StatusServerDeps, token: string | null): Promise<Answer> {
+/** Browsers use the port, and only commands use the socket. */
+type Door = "port" | "socket";
+
+async function answerTo(request: IncomingMessage, deps: StatusServerDeps, door: Door): Promise<Answer> {
   const { method, url = "", headers } = request;
-  if (token !== null && !isLocalHost(headers.host))
+  if (door === "port" && !isLocalHost(headers.host))
     return text(421, "this host name is not allowed: use an IP address or a local name");
   const path = url.split("?")[0] ?? "";
-  if (method === "GET" || method === "HEAD") return read(path, deps, token);
+  if (method === "GET" || method === "HEAD") return read(path, deps, door);
   if (method !== "POST") return NOT_FOUND;
-  if (token !== null) return await submitForm(path, request, deps, token);
+  if (door === "port") return await submitForm(path, request, deps);
   const body = async () => JSON.parse((await readBody(request)) ?? "");
   if (path === "/trial" && deps.trial !== undefined) return json(await deps.trial(await body()));
   if (path === "/approve" && deps.approve !== undefined) return json(deps.approve(await body()));
@@ -148,7 +148,7 @@ async function answerTo(request: IncomingMessage, deps: StatusServerDeps, token:
   return { status: 204, body: "", headers: {} };
 }
 
-function read(path: string, { status, metrics, isReady }: StatusServerDeps, token: string | null): Answer {
+function read(path: string, { status, metrics, isReady }: StatusServerDeps, door: Door): Answer {
   if (path === "/readyz" && isReady?.() === false) return text(503, "starting");
   if (path === "/livez" || path === "/readyz") return text(200, "ok");
   if (path === "/metrics") {
@@ -156,36 +156,39 @@ function read(path: string, { status, metrics, isReady }: StatusServerDeps, toke
     return { status: 200, body: metrics(), headers };
   }
   if (path === "/status.json") return json(status());
-  if (path !== "/" || token === null) return NOT_FOUND;
-  const headers = { "content-type": "text/html; charset=utf-8", "content-security-policy": pagePolicy() };
-  return { status: 200, body: renderPage(status(), token), headers };
+  return path === "/" && door === "port" ? html(200, renderPage(status())) : NOT_FOUND;
 }
 
-async function submitForm(
-  path: string,
-  request: IncomingMessage,
-  deps: StatusServerDeps,
-  token: string,
-): Promise<Answer> {
+function html(status: number, body: string): Answer {
+  const headers = { "content-type": "text/html; charset=utf-8", "content-security-policy": pagePolicy() };
+  return { status, body, headers };
+}
+
+async function submitForm(path: string, request: IncomingMessage, deps: StatusServerDeps): Promise<Answer> {
   if (path !== "/hold" && path !== "/release") return NOT_FOUND;
   const body = await readBody(request);
   if (body === null) return text(413, "the form is too long");
+  if (!isFromOurPage(request)) return text(403, "only the site page itself may send this form");
   const form = new URLSearchParams(body);
-  if (!isFromOurPage(request, form, token)) return text(403, "the form is out of date: load the page again");
-  if (path === "/release") deps.release();
-  else {
-    const time = form.get("for") ?? "";
-    const forMs = duration.safeParse(time).success ? durationMs(time) : 0;
-    deps.hold({ reason: form.get("reason") ?? "", forMs: forMs > 0 ? forMs : null });
+  const time = form.get("for") ?? "";
+  const forMs = duration.safeParse(time).success ? durationMs(time) : 0;
+  try {
+    if (path === "/release") deps.release();
+    else deps.hold({ reason: form.get("reason") ?? "", forMs: forMs > 0 ? forMs : null });
+  } catch (error) {
+    return html(500, renderPage(deps.status(), formatError(error)));
   }
   return { status: 303, body: "", headers: { location: "/" } };
 }
 
-function isFromOurPage({ headers }: IncomingMessage, form: URLSearchParams, token: string): boolean {
+/**
+ * Refuses forms of other web sites, as `CrossOriginProtection` of Go's `net/http` does. Unlike a
+ * token, this survives a restart of the agent. Over plain HTTP, browsers send only `Origin`.
+ */
+function isFromOurPage({ headers }: IncomingMessage): boolean {
   const site = headers["sec-fetch-site"];
-  if (site !== undefined && site !== "same-origin") return false;
-  const sent = Buffer.from(form.get("token") ?? "");
-  return sent.byteLength === token.length && timingSafeEqual(sent, Buffer.from(token));
+  if (site !== undefined) return site === "same-origin";
+  return headers.origin !== undefined && URL.parse(headers.origin)?.host === headers.host;
 }
 
 /** Returns null if the body is too long or incomplete. */

@@ -1,7 +1,7 @@
 import type { VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { BlockedVersion } from "../../shared/messages/blocked.ts";
-import { allCrashes, type ReportedCrashes } from "../../shared/messages/crashes.ts";
+import { type ReportedCrashes } from "../../shared/messages/crashes.ts";
 import type { Visit } from "../../shared/messages/drive.ts";
 import type { KeptObject } from "../../shared/messages/kept-objects.ts";
 import type { Loss } from "../../shared/messages/losses.ts";
@@ -30,11 +30,8 @@ export interface Status {
   running: { since: string; synced: boolean } | null;
   /** This is set while the machine waits to become a site. */
   joining?: JoiningStatus;
-  /**
-   * This is null if the site uses no hub, or has no root yet. `heardAt` is the time of the hub's
-   * last answer, and `problem` says why there is no connection.
-   */
-  hub: { url: string; connected: boolean; heardAt: string | null; transport?: TransportName; problem?: string } | null;
+  /** This is null if the site uses no hub, or has no root yet. */
+  hub: HubStatus | null;
   /** What became of the signed network settings. It is left out until the agent has tried some. */
   networkSettings?: Omit<SettingsReport, "id">;
   /** This is left out if the agent can write to its disk, and its last cycle succeeded. */
@@ -61,6 +58,18 @@ export interface Status {
   outbox: number;
   bundles: readonly BundleStatus[];
   refusals: readonly { bundle: string; code: ErrorCode; words: string; at: string }[];
+}
+
+interface HubStatus {
+  url: string;
+  connected: boolean;
+  /** The time of the hub's last answer. */
+  heardAt: string | null;
+  /** When the connection ended. It is left out if there has been none since the agent started. */
+  lostAt?: string;
+  transport?: TransportName;
+  /** Says why there is no connection. */
+  problem?: string;
 }
 
 export interface WaitingUpdate {
@@ -127,6 +136,8 @@ export interface BundleStatus {
   objects: { total: number; healthy: number; drifted: number } | null;
   /** The desired version, if it differs from the running version. */
   wanted: string | null;
+  /** The highest downloaded version, if it is higher than all versions that the site has tried. */
+  newer?: string;
   /** What is wrong with the running version, or else the text of `blocked`. */
   waitingOn: string | null;
   /** Why the desired version does not start. */
@@ -150,77 +161,6 @@ export interface BundleStatus {
   marks: { pair: VersionOrder; floor: VersionOrder } | null;
 }
 
-export interface Headline {
-  tone: "good" | "moving" | "held" | "warn" | "bad";
-  text: string;
-}
-
-export function headlineOf({
-  running,
-  joining,
-  problem,
-  held,
-  suspended,
-  bundles,
-  waiting: updates = [],
-}: Status): Headline {
-  if (running === null) return { tone: "bad", text: "The agent is not running" };
-  if (joining?.fix === null) return { tone: "moving", text: "Waiting to be accepted" };
-  if (joining !== undefined) return { tone: "bad", text: "This machine cannot join yet" };
-  if (problem?.kind === "storage") return { tone: "bad", text: "The agent cannot write to its disk" };
-  if (problem !== undefined) return { tone: "bad", text: "The agent cannot reconcile" };
-  if (suspended !== undefined) return { tone: "held", text: `Manual changes stay: ${suspended}` };
-  const failed = bundles.find(({ state }) => state === "failed" || state === "stuck");
-  if (failed !== undefined) {
-    return {
-      tone: "bad",
-      text: `${failed.bundle} ${failed.version} ${failed.state === "stuck" ? "is stuck" : "failed"}`,
-    };
-  }
-  // Objects are not counted before the first cycle, or if the running version is not on disk.
-  const unhealthy = bundles.find(
-    ({ objects, state, waitingOn }) =>
-      isSettled(state) && (objects !== null || waitingOn !== null) && !isHealthy(objects),
-  );
-  if (unhealthy !== undefined) return { tone: "warn", text: `${unhealthy.bundle} ${unhealthy.version} is not healthy` };
-  for (const { bundle, version, state } of bundles) {
-    const activity = ACTIVITY.get(state);
-    if (activity !== undefined) return { tone: "moving", text: `${activity} ${bundle} ${version}` };
-  }
-  const crashing = bundles.find(hasJustCrashed);
-  if (crashing !== undefined)
-    return { tone: "warn", text: `${crashing.bundle} ${crashing.version} has crashed in the last hour` };
-  if (held !== null) return { tone: "held", text: "Updates are on hold" };
-  const update =
-    updates.find(({ waitsFor }) => waitsFor === "approval") ?? updates.find(({ waitsFor }) => waitsFor === "window");
-  if (update !== undefined) {
-    const awaited = update.waitsFor === "approval" ? "your approval" : "the next window";
-    return { tone: "held", text: `Healthy, and ${updateName(update)} waits for ${awaited}` };
-  }
-  const downloading = bundles.find(({ images }) => images?.state === "downloading");
-  if (downloading !== undefined) return { tone: "moving", text: `Downloading the images of ${downloading.bundle}` };
-  const waiting = bundles.find(({ waitingOn }) => waitingOn !== null);
-  if (waiting !== undefined) return { tone: "warn", text: `${waiting.bundle} is waiting` };
-  const stopped = bundles.find(({ isStopped }) => isStopped);
-  if (stopped !== undefined)
-    return { tone: "warn", text: `${stopped.bundle} ${stopped.version} was reverted or aborted, but still runs here` };
-  if (updates[0] !== undefined && bundles.length > 0)
-    return { tone: "good", text: `Healthy, and ${updateName(updates[0])} is waiting to start` };
-  if (bundles.length === 0) return { tone: "warn", text: "Nothing is installed yet" };
-  return { tone: "good", text: "Up to date and healthy" };
-}
-
-function hasJustCrashed({ crashes }: BundleStatus): boolean {
-  const last = crashes && allCrashes(crashes).last;
-  return last !== undefined && last.digest === undefined && last.ago < 3_600;
-}
-
-const ACTIVITY: ReadonlyMap<BundleStatus["state"], string> = new Map([
-  ["applying", "Installing"],
-  ["verifying", "Checking the health of"],
-  ["reverting", "Rolling back to"],
-]);
-
 /** Returns true if the site has nothing left to do without new input. */
 export function isAtRest({ running, bundles }: Status): boolean {
   return (
@@ -236,7 +176,7 @@ export function hasFailed({ bundles }: Status): boolean {
   );
 }
 
-function isSettled(state: BundleStatus["state"]): boolean {
+export function isSettled(state: BundleStatus["state"]): boolean {
   return state === "committed" || state === "reverted" || state === "failed" || state === "stuck";
 }
 

@@ -7,10 +7,10 @@ import { describeLoss } from "../../shared/messages/losses.ts";
 import { describeImages, describeProblem } from "../../shared/messages/report.ts";
 import { describeScaled, scaleBackCommand } from "../../shared/messages/scaled-workloads.ts";
 import type { FailureCause } from "../store/store.ts";
+import { headlineOf } from "./plain-facts.ts";
 import {
   type BundleStatus,
   CLOCK_NOT_SYNCED,
-  headlineOf,
   type JoiningStatus,
   printable,
   type Status,
@@ -168,10 +168,11 @@ export function bundleRows(bundle: BundleStatus): Row[] {
   if (wanted !== null) rows.push(["desired", wanted]);
   const isDownloading = images?.state === "downloading" && blocked?.reason === "downloading";
   const problem = runningProblem(bundle);
-  if (problem !== null) rows.push(["waiting", problem]);
+  if (problem !== null) rows.push(["problem", problem]);
   // The message is left out, because the rows below list the failures.
-  const shown = blocked?.reason === "failed-before" ? { reason: blocked.reason } : blocked;
-  if (shown !== undefined && !isDownloading) rows.push(["waiting", describeBlocked(shown)]);
+  if (blocked?.reason === "failed-before")
+    rows.push(["waiting", `${wanted ?? "the change"} has failed here, and no retry was requested`]);
+  else if (blocked !== undefined && !isDownloading) rows.push(["waiting", describeBlocked(blocked)]);
   if (images !== undefined) rows.push(["images", describeImages(images)]);
   if (objects !== null) {
     const drifted = objects.drifted === 0 ? "" : `, ${objects.drifted} drifted`;

@@ -29,7 +29,7 @@ export class SiteStage {
     mkdirSync(SHOTS, { recursive: true });
   }
 
-  async start(): Promise<void> {
+  async start(wantedPort = "0"): Promise<void> {
     const port = await new Promise<number>((resolve) => {
       this.#close = serveStatus(
         {
@@ -54,10 +54,17 @@ export class SiteStage {
             },
           },
         },
-        { listen: "127.0.0.1:0", socket: join(this.#dir, "local/agent.sock") },
+        { listen: `127.0.0.1:${wantedPort}`, socket: join(this.#dir, "local/agent.sock") },
       );
     });
     this.#url = `http://127.0.0.1:${port}/`;
+  }
+
+  /** Runs `meanwhile` while the agent is stopped. */
+  async restart(meanwhile: () => Promise<void>): Promise<void> {
+    this.#close();
+    await meanwhile();
+    await this.start(new URL(this.#url).port);
   }
 
   stop(): void {
@@ -145,7 +152,7 @@ export const SITE_CHECKS: readonly { what: string; run(stage: SiteStage): Promis
     },
   },
   {
-    what: "the site page refreshes, keeps typed text, and shows when the agent does not answer",
+    what: "the site page refreshes, keeps typed text, says when the agent does not answer, and holds after its restart",
     run: async (stage) => {
       const page = await stage.open("well");
       await page.getByLabel("Reason").fill("half a sente");
@@ -153,8 +160,13 @@ export const SITE_CHECKS: readonly { what: string; run(stage: SiteStage): Promis
       await page.getByRole("heading", { name: "Nothing is installed yet" }).waitFor({ timeout: 20_000 });
       assert.equal(await page.getByLabel("Reason").inputValue(), "half a sente");
       assert.deepEqual(stage.complaints, []);
-      await page.route("**/*", (route) => route.abort());
-      await page.getByText("The agent does not answer. This page may be out of date.").waitFor({ timeout: 20_000 });
+      await stage.restart(async () => {
+        await page.getByRole("heading", { name: "The agent does not answer" }).waitFor({ timeout: 60_000 });
+        assert.equal(await page.getByText("This site is connected").isVisible(), false);
+        await stage.shot(page, "silent");
+      });
+      await page.getByRole("button", { name: "Hold updates" }).click({ timeout: 60_000 });
+      await page.getByRole("heading", { name: "Updates are on hold" }).waitFor();
       await page.context().close();
       stage.complaints.splice(0);
     },

@@ -196,7 +196,7 @@ describe("a ship and a plant", LONG, () => {
     await release("1.1.0");
     await waitFor(async () => {
       const { out } = await plant.run("status");
-      expect(out).toMatch(/^Healthy, and pos 1.1.0 waits for your approval.*that change: till\..*dry run +passed/s);
+      expect(out).toMatch(/^Healthy, but pos 1.1.0 waits for your approval.*that change: till\..*dry run +passed/s);
     });
     await waitFor(async () => expect(await skerry("site", "show", "plant")).toContain("owner's approval"));
     expect(await plant.run("approve", "pos@1.2.0", "--who", "Grace")).toMatchObject({ code: 1 });
@@ -310,7 +310,7 @@ describe("a ship and a plant", LONG, () => {
     await release("1.5.0");
     await untilCompleted("1.5.0");
     await waitFor(async () => expect(await skerry("site", "show", "plant")).toContain("waits for the owner's window"));
-    expect((await plant.run("status")).out).toMatch(/^Healthy, and pos 1.5.0 waits for the next window.*opens on /s);
+    expect((await plant.run("status")).out).toMatch(/^Healthy, but pos 1.5.0 waits for the next window.*opens on /s);
     expect(await plant.runs()).toBe("1.3.0 second");
     await plant.start(windowIn(23));
     await waitFor(async () => expect(await plant.runs()).toBe("1.5.0 second"));

@@ -2,35 +2,48 @@ import { describe, expect, it } from "vitest";
 import { newCounters } from "../../../agent/status/counters.ts";
 import { metricsText } from "../../../agent/status/metrics.ts";
 import { renderPage } from "../../../agent/status/page.ts";
-import { headlineOf, isAtRest } from "../../../agent/status/status.ts";
+import { headlineOf } from "../../../agent/status/plain-facts.ts";
+import { isAtRest } from "../../../agent/status/status.ts";
 import { resultText, statusText } from "../../../agent/status/text.ts";
 import { formatDuration } from "../../../shared/format-duration.ts";
 import { describeBlocked, RUNNING_NOT_ON_DISK } from "../../../shared/messages/blocked.ts";
 import { bundleAt, SCENES, siteAt } from "./sample.ts";
 
-const page = (name: keyof typeof SCENES) => renderPage(SCENES[name] ?? siteAt(), "t0k3n");
+const page = (name: keyof typeof SCENES) => renderPage(SCENES[name] ?? siteAt());
 
 describe("the headline", () => {
   it.each([
     ["Up to date and healthy", siteAt(), true],
-    ["Updates are on hold", SCENES["held"], false],
+    ["Healthy, but updates are on hold", SCENES["held"], false],
+    ["Healthy, but not connected to the operator since 2026-11-02T09:10:00Z", SCENES["cutOff"], true],
+    ["Healthy, but the update to pos 1.5.0 has failed, so 1.4.2 runs again", SCENES["rolledBack"], false],
+    [
+      "Healthy, but the operator has not given pos 1.5.0 to this site",
+      siteAt({ bundles: [bundleAt({ newer: "1.5.0" })] }),
+      true,
+    ],
+    ["Healthy, but this site cannot tell whether it is up to date", siteAt({ hub: null, sources: [] }), true],
+    ["pos 1.4.2 is not healthy", SCENES["down"], false],
+    ["pos 1.4.2 is being checked", siteAt({ bundles: [bundleAt({ objects: null })] }), false],
     ["pos 1.4.1 is not healthy", SCENES["sick"], false],
     ["pos 1.5.0 has crashed in the last hour", SCENES["crashing"], true],
-    ["Healthy, and pos 1.5.0 waits for your approval", SCENES["approval"], true],
+    ["Healthy, but pos 1.5.0 waits for your approval", SCENES["approval"], true],
     ["Nothing is installed yet", SCENES["empty"], true],
     ["The agent is not running", siteAt({ running: null }), false],
     ["pos 1.5.0 is stuck", siteAt({ bundles: [bundleAt({ state: "stuck", version: "1.5.0" })] }), true],
+    ["pos 1.5.0 is being installed", siteAt({ bundles: [bundleAt({ state: "verifying", version: "1.5.0" })] }), false],
     [
-      "Checking the health of pos 1.5.0",
-      siteAt({ bundles: [bundleAt({ state: "verifying", version: "1.5.0" })] }),
-      false,
-    ],
-    [
-      "pos 1.5.0 is not healthy",
+      "pos 1.5.0 cannot be checked",
       siteAt({ bundles: [bundleAt({ version: "1.5.0", objects: null, waitingOn: RUNNING_NOT_ON_DISK })] }),
       false,
     ],
-    ["pos is waiting", siteAt({ bundles: [bundleAt({ waitingOn: "not-on-disk" })] }), false],
+    [
+      "Healthy, but the update to pos 1.5.0 cannot start yet",
+      siteAt({
+        bundles: [bundleAt({ wanted: "1.5.0", waitingOn: "not-on-disk", blocked: { reason: "not-on-disk" } })],
+      }),
+      false,
+    ],
   ])("%s", (text, status = siteAt(), atRest) => {
     expect([headlineOf(status).text, isAtRest(status)]).toEqual([text, atRest]);
   });
@@ -53,7 +66,7 @@ it("the terminal shows all facts, one in each line", () => {
 
 pos 1.4.1: reverted since 2026-11-02T08:00:00Z
   desired    1.5.0
-  waiting    it failed here before, and no retry was requested
+  waiting    1.5.0 has failed here, and no retry was requested
   objects    11 of 12 healthy, 1 drifted
   committed  1.4.2
   previous   1.4.1
@@ -71,7 +84,7 @@ refused
 
 it("a bundle that the cluster has run is not called missing if the agent's disk is an old copy", () => {
   const status = siteAt({ bundles: [bundleAt({ version: null, state: "absent", since: null, objects: null })] });
-  for (const text of [statusText(status), resultText(status), renderPage(status, "t0k3n")]) {
+  for (const text of [statusText(status), resultText(status), renderPage(status)]) {
     expect(text).toContain("version unknown");
     expect(text).not.toContain("not installed");
   }
@@ -81,7 +94,7 @@ describe("the page", () => {
   it("shows the same facts as the terminal", () => {
     for (const text of ["1.4.1", "not connected", "unreachable", "1.5.0 (unhealthy)", "threshold: 1 of 2 keys"])
       expect(page("sick")).toContain(text);
-    expect(page("sick")).toContain("<dt>waiting</dt><dd>it failed here before, and no retry was requested</dd>");
+    expect(page("sick")).toContain("<dt>waiting</dt><dd>1.5.0 has failed here, and no retry was requested</dd>");
     expect(page("sick")).not.toMatch(/failed-before|not-on-disk/);
   });
 
@@ -94,9 +107,33 @@ describe("the page", () => {
     expect(folded).toMatch(/assignment 1\.4.*floor 1\.6/s);
   });
 
+  const shownText = (name: string): string =>
+    (page(name).split(/<main>|<details>/)[1] ?? "").replaceAll(/<[^>]*>/g, " ").replaceAll(/\s+/g, " ");
+
+  it("gives a shop that is cut off a few lines for the help desk", () => {
+    expect(shownText("cutOff")).toContain(
+      "say This is Kiel 2, site s-0017. Not connected to the operator since 2026-11-02T09:10:00Z . " +
+        "This site cannot tell whether it is up to date. The last attempt to connect has failed: connection refused. " +
+        "This site has pos 1.4.2.",
+    );
+    expect(shownText("well")).not.toContain("help desk");
+  });
+
+  it("does not call a dead application running, also while it is suspended", () => {
+    expect(page("down")).toContain('<span class="state bad">is not healthy</span>');
+    expect(shownText("down")).not.toContain("running");
+  });
+
+  it("says after a rollback that the old version runs, and that the new one has failed", () => {
+    expect(shownText("rolledBack")).toMatch(
+      /pos 1.4.2 is running .* update 1.5.0 has failed here, and was rolled back/,
+    );
+    expect(shownText("rolledBack")).not.toContain("waiting");
+  });
+
   it("lists no bundle that was never meant for the site", () => {
     const refusals = ["pos", "rival"].map((bundle) => ({ bundle, code: "scope" as const, words: "", at: "" }));
-    expect(renderPage(siteAt({ refusals }), "").match(/\w+(?= scope:)/g)).toEqual(["pos"]);
+    expect(renderPage(siteAt({ refusals })).match(/\w+(?= scope:)/g)).toEqual(["pos"]);
   });
 
   it("loads nothing, and runs only its own script", () => {

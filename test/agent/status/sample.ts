@@ -148,6 +148,31 @@ export const SCENES: Readonly<Record<string, Status>> = {
       },
     ],
   }),
+  cutOff: siteAt({
+    name: "Kiel 2",
+    hub: {
+      url: "mqtt://hub.example.com:1883",
+      connected: false,
+      heardAt: "2026-11-02T04:00:00Z",
+      lostAt: "2026-11-02T09:10:00Z",
+      problem: "connection refused",
+    },
+  }),
+  down: siteAt({
+    suspended: "pos is suspended for 1 h",
+    bundles: [bundleAt({ objects: { total: 12, healthy: 11, drifted: 0 }, waitingOn: "Deployment till is not ready" })],
+  }),
+  rolledBack: siteAt({
+    bundles: [
+      bundleAt({
+        state: "reverted",
+        wanted: "1.5.0",
+        waitingOn: "failed-before",
+        blocked: { reason: "failed-before" },
+        failed: [{ version: "1.5.0", code: "unhealthy" }],
+      }),
+    ],
+  }),
   empty: siteAt({ root: null, record: null, head: null, assignment: null, hub: null, bundles: [], sources: [] }),
   hostile: siteAt({
     held: { words: `${HOSTILE} (file)`, heldForSeconds: 1, leftSeconds: 1 },

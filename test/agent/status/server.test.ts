@@ -64,12 +64,10 @@ async function servedSite() {
       asking.once("error", reject);
       asking.end(body);
     });
-  const token = async () => /name="token" value="([^"]+)"/.exec((await ask("GET", "/")).body)?.[1] ?? "";
   return {
     dataDir,
     actions,
     ask,
-    token,
     fill: () => {
       full = true;
     },
@@ -79,6 +77,9 @@ async function servedSite() {
     close: at.close,
   };
 }
+
+/** Over plain HTTP, a browser sends no `Sec-Fetch-Site`. */
+const PHONE = { host: "192.168.1.7:9464", origin: "http://192.168.1.7:9464" };
 
 describe("the site page over HTTP", () => {
   it("serves page, status and metrics, which no cache keeps", async () => {
@@ -101,30 +102,30 @@ describe("the site page over HTTP", () => {
   });
 
   it("holds and releases updates by its own form", async () => {
-    const { ask, token, actions } = await servedSite();
-    const form = `token=${await token()}`;
-    const held = await ask("POST", "/hold", { "sec-fetch-site": "same-origin" }, `${form}&reason=a+sale&for=2h`);
+    const { ask, actions } = await servedSite();
+    const held = await ask("POST", "/hold", { "sec-fetch-site": "same-origin" }, "reason=a+sale&for=2h");
     expect([held.status, held.headers["location"]]).toEqual([303, "/"]);
-    await ask("POST", "/hold", {}, `${form}&for=never`);
-    await ask("POST", "/release", {}, form);
+    await ask("POST", "/hold", PHONE, "for=never");
+    await ask("POST", "/release", PHONE);
     expect(actions).toEqual([{ reason: "a sale", forMs: 7_200_000 }, { reason: "", forMs: null }, "release"]);
   });
 
   it.each([
-    ["no token", "/hold", {}, "reason=x", 403],
-    ["another token", "/hold", {}, `token=${"0".repeat(32)}`, 403],
-    ["a foreign web site", "/release", { "sec-fetch-site": "cross-site" }, "right", 403],
-    ["a foreign host name", "/hold", { host: "evil.example.com" }, "right", 421],
+    ["a form from no page", "/hold", {}, "reason=x", 403],
+    ["a page at another address", "/hold", { ...PHONE, origin: "http://192.168.1.7:8080" }, "", 403],
+    ["a page that hides its address", "/hold", { ...PHONE, origin: "null" }, "", 403],
+    ["a foreign web site", "/release", { "sec-fetch-site": "cross-site" }, "", 403],
+    ["a foreign host name", "/hold", { host: "evil.example.com" }, "", 421],
     ["a form that is too long", "/hold", {}, `reason=${"x".repeat(10_000)}`, 413],
-    ["a request that only commands may send", "/pull", {}, "right", 404],
-    ["a request for a signed report", "/visit", {}, "right", 404],
+    ["a request that only commands may send", "/pull", {}, "", 404],
+    ["a request for a signed report", "/visit", {}, "", 404],
   ])("refuses %s", async (_title, path, headers, body, status) => {
-    const { ask, token, actions } = await servedSite();
+    const { ask, actions } = await servedSite();
     const answer = await ask(
       "POST",
       path,
-      headers as Record<string, string>,
-      body === "right" ? `token=${await token()}` : body,
+      { ...(status === 403 ? {} : PHONE), ...headers } as Record<string, string>,
+      body,
     );
     expect([answer.status, actions]).toEqual([status, []]);
   });
@@ -151,10 +152,11 @@ describe("the site page over HTTP", () => {
   });
 
   it("shows the error of the disk where a hold cannot be stored", async () => {
-    const { ask, token, fill } = await servedSite();
-    const form = `token=${await token()}`;
+    const { ask, fill } = await servedSite();
     fill();
-    expect(await ask("POST", "/hold", {}, form)).toMatchObject({ status: 500, body: "storage: the disk is full\n" });
+    const { status, body } = await ask("POST", "/hold", PHONE);
+    expect(status).toBe(500);
+    expect(body).toMatch(/Nothing was changed: storage: the disk is full.*Hold updates/s);
   });
 });
 

@@ -69,12 +69,11 @@ describe("a person at a site", () => {
 
   it("holds updates by the page, sees why none starts, and releases them", async () => {
     const site = await runningSite();
-    const page = await (await fetch(pageOf(site))).text();
-    const token = /name="token" value="([^"]+)"/.exec(page)?.[1] ?? "";
     const press = (verb: string, form: Record<string, string>) =>
       fetch(`${pageOf(site)}/${verb}`, {
         method: "POST",
-        body: new URLSearchParams({ token, ...form }),
+        headers: { origin: pageOf(site) },
+        body: new URLSearchParams(form),
         redirect: "manual",
       });
     expect((await press("hold", { reason: "stock-taking", for: "2h" })).status).toBe(303);
@@ -85,7 +84,7 @@ describe("a person at a site", () => {
       (out) => out.includes("on hold: stock-taking (page)"),
       "it does not say why nothing starts",
     );
-    expect(output).toMatch(/^Updates are on hold\.\n/);
+    expect(output).toMatch(/^Healthy, but updates are on hold\.\n/);
     expect(output).toMatch(/\n {2}desired +1\.1\.0\n {2}waiting +updates are on hold: stock-taking \(page\)\n/);
     expect((await press("release", {})).status).toBe(303);
     await until(
