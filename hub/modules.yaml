@@ -74,6 +74,7 @@ rollout:
   - facts/history.ts
   - facts/lineage.ts
   - facts/passed-record.ts
+  - facts/rollout-record.ts
   - facts/run-course.ts
   - facts/unusual-break.ts
   - gates/gate-list.ts
@@ -205,11 +206,13 @@ assignments:
 # Compute the answers of the API from the hub's state, and limit them to what a person may see.
 views:
   - bundles/bundle-details.ts
-  - bundles/bundle-history.ts
   - bundles/delivery.ts
   - bundles/find-commits.ts
   - bundles/known-versions.ts
   - bundles/revert-in-git.ts
+  - bundles/version-accounts.ts
+  - bundles/version-changes.ts
+  - bundles/version-log.ts
   - dependencies/dependency-states.ts
   - dependencies/trust-states.ts
   - failures/crash-views.ts
@@ -224,6 +227,7 @@ views:
   - findings/state-detectors.ts
   - findings/trouble-ages.ts
   - findings/usual-silence.ts
+  - fleet/events-in-period.ts
   - fleet/fleet-change.ts
   - fleet/fleet-export.ts
   - fleet/fleet-pause.ts
@@ -232,13 +236,14 @@ views:
   - fleet/status-view.ts
   - fleet/timeline.ts
   - limited/limited-hub.ts
+  - pages/event-page.ts
   - pages/fleet-moment.ts
   - pages/page-view.ts
   - pages/run-page.ts
+  - pages/site-search.ts
   - pages/site-table.ts
   - runs/other-rollouts.ts
   - runs/rollout-details.ts
-  - runs/run-changes.ts
   - runs/promotion-view.ts
   - runs/run-summary.ts
   - runs/standing-view.ts

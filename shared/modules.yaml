@@ -69,6 +69,7 @@ process:
 output:
   - formats.ts
   - option.ts
+  - yaml-lines.ts
 
 # Open SQLite.
 database:
@@ -327,6 +328,7 @@ texts:
   - crash-text.ts
   - dependency-text.ts
   - facts-text.ts
+  - fate-text.ts
   - forecast-text.ts
   - freeze-text.ts
   - gate-text.ts

@@ -33,13 +33,13 @@ export function workloadNamespaces(bundles: Iterable<ObservedBundle>): ReadonlyS
  * Pods get the remaining space, in the same order.
  */
 export function siteObjects(
-  bundles: Iterable<ObservedBundle>,
+  bundles: Iterable<ObservedBundle & { isSuspended?: boolean }>,
   { pods, problems }: WorkloadPods,
   maxBytes = OBJECTS_MAX_BYTES,
 ): SiteObjects {
   const answer: SiteObjects = [];
   const entries: { bundle: SiteObjects[number]; entry: SiteObject }[] = [];
-  for (const { bundle: name, observed } of bundles) {
+  for (const { bundle: name, observed, isSuspended } of bundles) {
     if (observed === null) continue;
     const { health, drifted } = observed;
     const healthy = health.filter(([, verdict]) => verdict.health === "healthy").length;
@@ -53,8 +53,9 @@ export function siteObjects(
       ...(problem !== undefined && { podsMissing: cut(problem) }),
     };
     answer.push(bundle);
+    const outlook = isSuspended ? "the change stays during the suspension" : "the agent is undoing that";
     const drifts = new Map(
-      drifted.map(({ object, message }) => [object, message || "someone changed it, and the agent is undoing that"]),
+      drifted.map(({ object, message }) => [object, message || `someone changed it, and ${outlook}`]),
     );
     for (const [object, verdict] of health)
       entries.push({ bundle, entry: entryOf(object, verdict, drifts.get(object), pods.get(object)?.length) });

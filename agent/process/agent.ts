@@ -344,7 +344,10 @@ export class Agent {
       siteObjects: async () => {
         const { downNodes } = this.live.view();
         const pods = await listWorkloadPods(workloadNamespaces(this.loop.views()), { ...this.site, downNodes });
-        return siteObjects(this.loop.views(), pods);
+        const bundles = Array.from(this.loop.views(), ({ bundle, observed }) => {
+          return { bundle, observed, isSuspended: this.operationTracker.message(bundle) !== null };
+        });
+        return siteObjects(bundles, pods);
       },
     });
   }

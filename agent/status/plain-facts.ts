@@ -58,7 +58,7 @@ function applicationsFact({ problem, bundles }: Status): Fact {
   return worstOf([{ tone: "good", text: "The applications work" }, ...facts]);
 }
 
-/** Says whether an installed version works. The text continues a sentence that names the version. */
+/** Says whether an installed version works. The text follows the name of the version. */
 export function conditionOf(bundle: BundleStatus): Fact {
   const { state, objects, crashes } = bundle;
   if (state === "failed") return { tone: "bad", text: "has failed" };

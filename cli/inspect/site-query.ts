@@ -4,6 +4,8 @@ import type { HubClient } from "../hub-client.ts";
 
 /** A field that is left out matches every site. `bundle` selects sites that run it or should. */
 export interface SiteQuery extends SiteFilter {
+  /** These are the words of a search, as in the web UI. */
+  find?: string | undefined;
   /** The syntax is that of `kubectl get -l`. */
   selector?: string | undefined;
   /** Selects the sites that run this version. */
@@ -30,9 +32,10 @@ export function briefSites(hub: HubClient, query: SiteQuery): Promise<Listed> {
 }
 
 async function readPages(hub: HubClient, query: SiteQuery, brief?: "true"): Promise<Listed> {
-  const { selector, states, causes, offlineFor, bundle, version, image, after } = query;
+  const { find, selector, states, causes, offlineFor, bundle, version, image, after } = query;
   const { atMost = Number.POSITIVE_INFINITY } = query;
   const filter = {
+    find,
     selector,
     state: states?.join(","),
     cause: causes?.join(","),

@@ -11,6 +11,8 @@ const ADDED_TO_RUNS = [
   "allowsNoRollback",
   "keeping",
   "byDrive",
+  "running",
+  "isPartial",
 ];
 
 /**

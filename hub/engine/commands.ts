@@ -72,7 +72,8 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
   const result = () => state.runs.get(run.id) ?? run;
   // The term is part of the request, because a restored hub may know the same request from its
   // backup.
-  const request = { who, what: JSON.stringify([verb, reason, wave, site, state.meta.term]), at: now };
+  const what = JSON.stringify([verb, reason, wave, site, state.meta.term]) + (command.id ?? "");
+  const request = { who, what, at: now };
   // A pause that is requested again after it has ended must take effect again.
   if (verb !== "pause" && isRepeated(run.requests, request)) return { input: null, result };
   const facts = factsOfBundle(run.target.bundle, state.hubFacts(), now);

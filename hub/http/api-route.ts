@@ -5,7 +5,7 @@ import { textPattern } from "../../shared/documents/schema-types.ts";
 import { validate, validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Permission } from "../../shared/user-roles.ts";
-import type { VersionLog } from "../views/bundles/bundle-history.ts";
+import { VersionLog } from "../views/bundles/version-log.ts";
 import { authorize, type SignedInCaller, seenBy, signedInCaller } from "./auth/auth.ts";
 import type { FleetAccess, SeenFleet } from "./fleet-access.ts";
 import { jsonPieces } from "./json-pieces.ts";

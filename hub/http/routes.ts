@@ -2,7 +2,7 @@ import { Hono } from "hono";
 import { compress } from "hono/compress";
 import { etag } from "hono/etag";
 import { formatError } from "../../shared/errors.ts";
-import { VersionLog } from "../views/bundles/bundle-history.ts";
+import { VersionLog } from "../views/bundles/version-log.ts";
 import { pageEvents } from "../views/pages/page-view.ts";
 import { seenBy } from "./auth/auth.ts";
 import { addBrokerAuthRoutes } from "./auth/broker-auth-routes.ts";

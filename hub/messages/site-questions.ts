@@ -15,6 +15,11 @@ const ANSWER_TIMEOUT_MS = 20_000;
  */
 const REUSE_MS = 10_000;
 
+interface SharedAnswer {
+  answer: Promise<ObjectsAnswer>;
+  cancelTimer?: () => void;
+}
+
 type Reply = Answer | { missing: string };
 
 /** Asks sites on behalf of people, and waits for the answers. */
@@ -24,7 +29,7 @@ export class SiteQuestions {
   /** The unanswered questions, by id. */
   private readonly open = new Map<string, { site: string; settle(reply: Reply): void }>();
   /** The pending or recent answer to `objects`, by site. */
-  private readonly shared = new Map<string, { answer: Promise<ObjectsAnswer>; cancelTimer?: () => void }>();
+  private readonly shared = new Map<string, SharedAnswer>();
   private asked = 0;
 
   constructor({ clock, ask }: { clock: Clock; ask: SiteQuestions["ask"] }) {
@@ -32,21 +37,28 @@ export class SiteQuestions {
     this.ask = ask;
   }
 
-  /** Sends one question on behalf of all callers who ask at about the same time. */
+  /**
+   * Sends one question on behalf of all callers who ask at about the same time. A repair makes the
+   * last answer out of date.
+   */
   objects(site: Site): Promise<ObjectsAnswer> {
-    const known = this.shared.get(site.id);
+    const { id } = site;
+    const known = this.shared.get(id);
     if (known !== undefined) return known.answer;
-    const forget = (): void => void this.shared.delete(site.id);
     const answer: Promise<ObjectsAnswer> = this.request(site, { what: "objects" }).then((reply) => {
-      if ("missing" in reply) {
-        forget();
-        return reply;
-      }
-      this.shared.set(site.id, { answer, cancelTimer: this.clock.after(REUSE_MS, forget) });
-      return { objects: reply.objects ?? [], at: this.clock.now() };
+      const isLatest = this.shared.get(id) === shared;
+      if (isLatest && "missing" in reply) this.forgetObjects(id);
+      else if (isLatest) shared.cancelTimer = this.clock.after(REUSE_MS, () => this.forgetObjects(id));
+      return "missing" in reply ? reply : { objects: reply.objects ?? [], at: this.clock.now() };
     });
-    this.shared.set(site.id, { answer });
+    const shared: SharedAnswer = { answer };
+    this.shared.set(id, shared);
     return answer;
+  }
+
+  private forgetObjects(site: string): void {
+    this.shared.get(site)?.cancelTimer?.();
+    this.shared.delete(site);
   }
 
   /** Unlike objects, logs are never shared between callers. */
@@ -59,6 +71,7 @@ export class SiteQuestions {
     const refused = whyNotAsked(site);
     if (refused !== null) return { refused };
     const reply = await this.request(site, { what: "repair", boot: site.boot ?? "", request });
+    this.forgetObjects(site.id);
     return ("missing" in reply ? undefined : reply.repair) ?? { isUnanswered: true };
   }
 

@@ -14,6 +14,8 @@ export interface RunCommand {
   verb: Verb;
   who: string;
   reason: string;
+  /** Tells a new request from a repetition with the same reason. */
+  id?: string | undefined;
   /** The wave that the person saw open. */
   wave?: string | undefined;
   /** Of `approve`: other names and addresses that may be those of `who`. */

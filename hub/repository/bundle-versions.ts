@@ -141,6 +141,7 @@ async function readVersion(
       readsLabels:
         (manifest.overlays ?? []).length > 0 || Object.values(variables).some(({ label }) => label !== undefined),
       logSites: manifest.logs?.sites ?? null,
+      repair: manifest.repair ?? null,
       actions: manifest.actions,
       filesChecked: false,
       publication: { createdAt, signedBy, source: { repo, commit, path } },

@@ -127,6 +127,8 @@ export type BundleVersion =
       readsLabels?: boolean;
       /** The sites that may send this version's logs, or null if none may. */
       logSites?: LabelSelector | null;
+      /** The repairs that the version allows, or null if it allows none. */
+      repair?: BundleManifest["repair"] | null;
       actions?: BundleManifest["actions"];
       filesChecked: boolean;
       publication: Publication;

@@ -1,3 +1,4 @@
+import { QueryClientProvider } from "@tanstack/preact-query";
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
 import { ApplicationsPage } from "./bundles/applications-page.tsx";
@@ -14,8 +15,9 @@ import { CommitPage } from "./search/commit-page.tsx";
 import { SearchBox } from "./search/search-box.tsx";
 import { SitePage } from "./site/site-page.tsx";
 import { SitesPage } from "./sites/sites-page.tsx";
+import { queries } from "./state/hub-answer.ts";
 import { connection, followHub, pageView } from "./state/hub-stream.ts";
-import { watchJoins } from "./state/joining.ts";
+import { useJoins } from "./state/joining.ts";
 import { loadMe } from "./state/person.ts";
 import { arrive, path, startRouter } from "./state/router.ts";
 
@@ -32,8 +34,15 @@ function App() {
         <Content />
       </main>
       <VerbDialog />
+      <Joins />
     </>
   );
+}
+
+/** Loads the waiting machines for all pages, without drawing them again at each message. */
+function Joins() {
+  useJoins();
+  return null;
 }
 
 function Content() {
@@ -71,10 +80,15 @@ function NotFound() {
 // Connecting first lets the hub prepare its response while the browser draws the empty page.
 followHub();
 const root = document.getElementById("app");
-if (root !== null) render(<App />, root);
+if (root !== null)
+  render(
+    <QueryClientProvider client={queries}>
+      <App />
+    </QueryClientProvider>,
+    root,
+  );
 startRouter();
 new ResizeObserver(() => pageView.peek() !== null && arrive()).observe(document.body);
-watchJoins();
 void loadMe();
 // A person may have signed in or out in another tab.
 addEventListener("focus", () => void loadMe());

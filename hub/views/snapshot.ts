@@ -56,6 +56,11 @@ export interface Snapshot {
   runs: readonly RunSnapshot[];
   /** Holds summaries of all older runs. */
   archive: readonly ArchivedRun[];
+  /**
+   * Is set for a person with a limited role. `archive` has the older runs that selected one of the
+   * person's sites. They may name other sites, so only the accounts of versions read them.
+   */
+  limited?: { archive: readonly ArchivedRun[]; isPartial(bundle: string): boolean };
   rollouts: readonly SeenRollout[];
   /** There is one standing for each rollout that has a run, once the hub has made a decision. */
   standings?: readonly Standing[];

@@ -39,6 +39,8 @@ export const bundleRevertView = z.object({
   choices: z.optional(z.array(z.object({ to: version, rollouts: z.array(dnsLabel) }))),
   /** Lists the reverted versions after `to`, the lowest first. */
   versions: z.array(version),
+  /** Lists those of `versions` that were reverted before, and that the request does not concern. */
+  revertedBefore: z.optional(z.array(version)),
   /** Lists the runs that the request changes. It is empty if all of them are reverted already. */
   runs: z.array(z.object({ id: dnsLabel, rollout: dnsLabel })),
   /** Names the rollouts of the bundle that the person may see, but not change. */

@@ -39,6 +39,29 @@ export const bundleList = z.object({
 
 const person = z.object({ name: z.string(), email: z.string() });
 
+const FATE_STATES = [
+  "waiting", // its run has not begun
+  "rolling",
+  "paused",
+  "stable", // it is the newest version that has completed, and is not reverted
+  "outdated", // it has completed, and so has a later version
+  "replaced", // a later version has replaced it before it completed
+  "aborted",
+  "reverted",
+] as const;
+
+/** Says what became of a version in one rollout. */
+const fate = z.object({
+  rollout: dnsLabel,
+  state: openEnum(FATE_STATES),
+  /** This run has brought the version. */
+  run: dnsLabel,
+  /** These say when, by whom and why the version was reverted or aborted. */
+  at: z.optional(timestamp),
+  who: z.optional(z.string()),
+  reason: z.optional(z.string()),
+});
+
 const bundleVersion = z.object({
   /** This is null if sites run a digest that the hub does not know. */
   version: z.nullable(version),
@@ -65,6 +88,8 @@ const bundleVersion = z.object({
   ),
   /** Says why the hub refuses the version, or is null if the hub accepts it. */
   refused: z.nullable(z.object({ code: openEnum(ERROR_CODES), message: z.string() })),
+  /** Says what became of the version in each rollout that has had it. */
+  rollouts: z.optional(z.array(fate)),
   /** The newest run comes first. */
   runs: z.array(
     z.object({ id: dnsLabel, rollout: dnsLabel, phase: openEnum(RUN_PHASES), startedAt: timestamp, result: runResult }),
@@ -83,6 +108,8 @@ const bundleVersion = z.object({
 /** The hub answers `GET /api/v1/bundles/{name}` with these details. */
 export const bundleDetails = z.object({
   bundle: dnsLabel,
+  /** Is set if the counts leave out sites that the caller's role does not cover. */
+  isPartial: z.optional(z.literal(true)),
   /** The newest version comes first. */
   versions: z.array(bundleVersion),
   /**
@@ -91,14 +118,14 @@ export const bundleDetails = z.object({
    */
   history: z.object({
     times: z.array(timestamp),
-    /** Is set if the hub has deleted events from before this time. */
+    /** Is set if the hub has deleted the events before this time, or has not read them yet. */
     completeSince: z.optional(timestamp),
     versions: z.array(
       z.object({
         version,
         digest: shortDigest,
         sites: z.array(count),
-        /** Is set if the version's last run failed or was stopped. */
+        /** Is set if the version's run has failed, or if it was reverted or aborted. */
         hasFailed: z.optional(z.literal(true)),
         removes,
       }),
@@ -118,6 +145,8 @@ export const bundleDetails = z.object({
   }),
 });
 
+export type FateState = (typeof FATE_STATES)[number];
+export type FateView = z.infer<typeof fate>;
 export type BundleList = z.infer<typeof bundleList>;
 export type BundleVersionView = z.infer<typeof bundleVersion>;
 export type BundleDetails = z.infer<typeof bundleDetails>;

@@ -1,6 +1,7 @@
 /** These schemas say how far a commit of the fleet repository has come. */
+
 import * as z from "zod/mini";
-import { count, dnsLabel, timestamp, version } from "../documents/schema-types.ts";
+import { count, dnsLabel, siteId, timestamp, version } from "../documents/schema-types.ts";
 import { forecast } from "./forecast.ts";
 
 /** Git does not verify the author. For a merge, `subject` is the title of its pull request. */
@@ -10,7 +11,7 @@ export const authoredCommit = z.object({ id: z.string(), subject: z.string(), au
 export type CommitState =
   | "done" // a run with the commit has completed; sites that have missed it catch up
   | "rolling" // a run with the commit is under way, waits or is paused
-  | "stopped" // the run was reverted or aborted
+  | "stopped" // its version was reverted or aborted
   | "absent"; // the rollout's version lacks the commit
 
 const commitStage = z.object({
@@ -23,6 +24,10 @@ const commitStage = z.object({
   /** `sites` of the rollout's `of` sites run a version with the commit. */
   sites: count,
   of: count,
+  /** Says which versions these sites run. The version with the most sites comes first. */
+  running: z.optional(z.array(z.object({ version, sites: count }))),
+  /** Names the first few of these sites. `GET /api/v1/sites?find=commit:ID/ROLLOUT` lists all. */
+  first: z.optional(z.array(siteId)),
   /** Counts the sites at which the run has failed. It is left out if there are none. */
   failed: z.optional(count),
   /** Says when the run has completed, or can complete at the earliest. It is null if unknown. */
@@ -33,6 +38,8 @@ const commitStage = z.object({
 const commitView = z.extend(authoredCommit, {
   /** This list is empty if the hub knows no version and no run that the commit has led to. */
   stages: z.array(commitStage),
+  /** Is set if the counts leave out sites that the caller's role does not cover. */
+  isPartial: z.optional(z.literal(true)),
 });
 
 /** The hub answers `GET /api/v1/commits` with the ten newest commits that match. */

@@ -240,6 +240,8 @@ export const waveView = z.object({
   approvals: z.optional(positiveInteger),
   /** Counts the sites by outcome. Outcomes without sites are left out. */
   counts: z.partialRecord(outcome, count),
+  /** Counts the sites that wait in this run, but already run its version with other values. */
+  haveVersion: z.optional(positiveInteger),
   /** The sites are in the order of the plan, followed by the sites that joined later. */
   sites: z.array(z.object({ site: siteId, outcome, since: timestamp, code: z.nullable(code), note })),
 });
@@ -339,8 +341,12 @@ export const runView = z.object({
   heldBy: z.exactOptional(z.array(heldByView)),
   /** Is set while the run is reverting or reverted. `back` of `of` sites have rolled back. */
   rollback: z.exactOptional(z.object({ back: count, of: count })),
-  /** Is set if the run had been reverted when a newer run superseded it. */
+  /** Is set if the run is superseded, and it or its version was reverted. */
   wasReverted: z.exactOptional(z.literal(true)),
+  /** For a superseded run, this counts its sites that still report its version. */
+  running: z.exactOptional(count),
+  /** Is set if the run has further sites, which the caller's role does not cover. */
+  isPartial: z.exactOptional(z.literal(true)),
   /** Is set if the bundle forbids a rollback from the run's version. */
   allowsNoRollback: z.exactOptional(z.literal(true)),
   keeping,

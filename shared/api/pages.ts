@@ -3,10 +3,11 @@
  * can change with any release. Apart from the map, no answer grows with the number of sites.
  */
 
+import type { EventKind } from "../messages/event.ts";
 import type { BundleList } from "./bundle.ts";
 import type { CrashesView } from "./crashes.ts";
 import type { SiteState } from "./finding.ts";
-import type { RolloutView, SiteView, WaveView } from "./fleet.ts";
+import type { EventView, RolloutView, SiteView, WaveView } from "./fleet.ts";
 import type { RunDetails } from "./rollout.ts";
 import type { BehindView } from "./standing.ts";
 import type { MapSite, StatusView } from "./status.ts";
@@ -54,6 +55,8 @@ export interface SiteTableRow {
   /** In a fleet with many bundles, this lists only those that differ from the other sites. */
   versions: { bundle: string; runs: string; wanted?: string | undefined; state?: SiteState | undefined }[];
   why: string;
+  /** Is true if people have marked all of the site's trouble as known. */
+  isKnown: boolean;
 }
 
 export type Application = BundleList["bundles"][number] & {
@@ -96,6 +99,17 @@ export interface RunPage {
 }
 
 export const NOT_DONE_PER_PAGE = 20;
+
+export interface EventPage {
+  events: EventView[];
+  /** This is `before` for the next page. */
+  next: number | null;
+  /** Counts the events of the period that match all of the filter but its kind. */
+  counts: Partial<Record<EventKind, number>>;
+  /** Is set if the hub has stopped searching and counting at this time. */
+  countedSince?: string | undefined;
+  completeSince?: string;
+}
 
 /** Says what pausing or resuming all rollouts would do. */
 export interface FleetVerbPreview {

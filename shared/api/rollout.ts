@@ -85,6 +85,8 @@ export const runChanges = z.object({
           action: openEnum(["create", "change", "delete"]),
           /** The values are written as JSON. The values of a Secret are left out. */
           fields: z.array(fieldChange),
+          /** A new object or overlay as YAML, cut after 20,000 characters. A Secret has none. */
+          text: z.optional(z.string()),
           words: z.optional(z.string()),
           left,
         }),

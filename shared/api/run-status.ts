@@ -225,6 +225,8 @@ export const heldByView = z.object({
   wave: z.nullable(dnsLabel),
   sites: some,
   figures: z.record(z.string(), z.union([z.number(), z.string()])),
+  /** While a run waits for further approvals, this names the people who have given theirs. */
+  approvedBy: z.optional(z.array(z.string())),
   /** Says when the reason can change without a message from a site. */
   checkAt: z.exactOptional(timestamp),
   partial,

@@ -132,6 +132,8 @@ export const siteDetails = z.extend(siteView, {
       lastFailure: z.nullable(siteFailure),
       /** Lists the short digests of the site's versions that allow no logs there. */
       withoutLogs: z.optional(z.array(shortDigest)),
+      /** Lists the repairs that the running version does not allow at this site. */
+      withoutRepairs: z.optional(z.array(openEnum(["restart", "suspend"]))),
       /** Is set if the site has committed no other version, and so cannot roll back. */
       isFirstVersion: z.optional(z.literal(true)),
       /**

@@ -46,6 +46,8 @@ const statusEntry = z.extend(statement, {
       run: z.optional(z.object({ id: dnsLabel, rollout: dnsLabel })),
       site: z.optional(siteId),
       notBy: z.optional(z.string()),
+      /** These people have given this approval already. */
+      approvedBy: z.optional(z.array(z.string())),
     }),
   ),
   /** Is set if the trouble is marked as known, which makes it a `notice`. This mark ends first. */

@@ -50,6 +50,8 @@ export const verbRequest = z.strictObject({
   site: z.optional(siteId),
   /** Makes `start` roll out new site records only, so each site keeps its version. */
   recordsOnly: z.optional(z.literal(true)),
+  /** A request with another `id` is no repetition, even if it has the same reason. */
+  id: z.optional(dnsLabel),
 });
 
 /** Is set if the hub had already received this request, and so changed nothing. */

@@ -13,6 +13,8 @@ export interface ObjectChange {
   action: "create" | "change" | "delete";
   /** The list is empty unless `action` is `change`. */
   fields: Difference[];
+  /** This is the object or the patch that the second version adds. */
+  whole?: JsonObject | undefined;
   /**
    * Whether the object is a Secret or a patch for a Secret. Encrypted values appear as
    * placeholders.
@@ -49,7 +51,7 @@ export function compareVersions(
   const changes = names.flatMap((name): ObjectChange[] => {
     const [oldObject, newObject] = [oldObjects.get(name), newObjects.get(name)];
     const isSecret = [oldObject, newObject].some((object) => object?.["kind"] === "Secret");
-    if (oldObject === undefined) return [{ name, action: "create", fields: [], isSecret }];
+    if (oldObject === undefined) return [{ name, action: "create", fields: [], whole: newObject, isSecret }];
     if (newObject === undefined) return [{ name, action: "delete", fields: [], isSecret }];
     const fields = differences(oldObject, newObject);
     return fields.length === 0 ? [] : [{ name, action: "change", fields, isSecret }];

@@ -107,7 +107,7 @@ export class GitBranch {
     for (let id: string | undefined = commit; id !== undefined && commits.length < limit;) {
       const { message, author, parent }: git.CommitObject = await this.#readCommit(id);
       const subject = (message.split("\n", 1)[0] ?? "").slice(0, TEXT_MAX_CHARS);
-      const links = this.#options.branch === "main" ? await this.#linksOf(message, parent[1]) : null;
+      const links = this.#options.branch === "main" ? withBody(await this.#linksOf(message, parent[1]), message) : null;
       commits.push({ commit: id, subject, ...authorOf(author), ...(links && { links }) });
       id = parent[0] !== undefined && this.#objects.has(parent[0]) ? parent[0] : undefined;
     }
@@ -372,4 +372,12 @@ function looseObjects(find: (id: string) => GitObject | null): { promises: typeo
     throw Object.assign(new Error(`there is no object ${start}${end}`), { code: "ENOENT" });
   };
   return { promises: { ...promises, readFile, readdir: async () => [] } as unknown as typeof promises };
+}
+
+const BODY_MAX_CHARS = 1000;
+
+function withBody(links: CommitLinks | null, message: string): CommitLinks | null {
+  const lines = message.split("\n").slice(1);
+  const body = lines.filter((line) => !/^\s*(?:$|Skerry-\w+: )/.test(line)).join("\n");
+  return body === "" ? links : { causes: [], ...links, body: body.slice(0, BODY_MAX_CHARS) };
 }

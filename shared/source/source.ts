@@ -70,6 +70,8 @@ export interface CommitLinks {
   merged?: string | undefined;
   /** Says what a merge is about, if its subject only names a branch. */
   title?: string | undefined;
+  /** This is the beginning of the message below its subject, in which people name tickets. */
+  body?: string | undefined;
   /** Lists the commits that have caused this commit's changes of rollout files. */
   causes: [rollout: string, commit: string][];
 }

@@ -1,10 +1,17 @@
 import type { CommitStage, CommitView } from "../api/commits.ts";
+import { listFirst } from "../list-first.ts";
 import { waitText } from "./forecast-text.ts";
 import { formatCount } from "./labels.ts";
 import { atTime } from "./time-text.ts";
 
+const MAX_VERSIONS = 4;
+
 /** Says in one or two sentences where a commit is, and when it can be everywhere. */
-export function commitSentence({ stages }: CommitView, now: number): string {
+export function commitSentence(commit: CommitView, now: number): string {
+  return `${reachSentence(commit, now)}${commit.isPartial ? " This counts only the sites of your role." : ""}`;
+}
+
+function reachSentence({ stages }: CommitView, now: number): string {
   if (stages.length === 0) return "The hub knows no version and no run that this commit has led to.";
   const bundles = [...Map.groupBy(stages, ({ bundle }) => bundle)].map(([bundle, own]) => {
     const sum = (key: "sites" | "of"): number => own.reduce((total, stage) => total + stage[key], 0);
@@ -36,13 +43,17 @@ function outlook(open: readonly CommitStage[], now: number): string {
 /** For example: `1.4.0 at 20 of 149 sites, ends tomorrow at 04:00 at the earliest`. */
 export function commitStageText(stage: CommitStage, now: number): string {
   const { version, failed } = stage;
-  return [
-    version && `${version} at ${countText(stage)}`,
-    failed && `failed at ${failed.toLocaleString("en")}`,
-    stateText(stage, now),
-  ]
+  return [version && reachText(stage), failed && `failed at ${failed.toLocaleString("en")}`, stateText(stage, now)]
     .filter(Boolean)
     .join(", ");
+}
+
+/** Later versions have the commit too, so the text names the versions that the sites really run. */
+function reachText(stage: CommitStage): string {
+  const { version, running = [] } = stage;
+  if (running.every((each) => each.version === version)) return `${version} at ${countText(stage)}`;
+  const parts = running.map((each) => `${each.version} at ${each.sites.toLocaleString("en")}`);
+  return `at ${countText(stage)} (${listFirst(parts, MAX_VERSIONS)})`;
 }
 
 function countText({ sites, of }: Pick<CommitStage, "sites" | "of">): string {

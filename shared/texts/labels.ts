@@ -3,6 +3,7 @@ import type { RunSummary } from "../api/rollout.ts";
 import type { Failure, SiteNote } from "../api/run-status.ts";
 import type { SiteObjectList } from "../api/site.ts";
 import { downloadsImages, type SiteOutcome } from "../documents/rollout.ts";
+import type { EventKind } from "../messages/event.ts";
 import { type BundleFlag } from "../messages/report.ts";
 import type { SiteVerb, Verb } from "../run-verbs.ts";
 import { eventOriginText } from "./change-text.ts";
@@ -91,7 +92,8 @@ export const PHASE: Readonly<Record<RunView["phase"], Label>> = {
 };
 
 /** A pause by a person is not a failure, so it does not get the colour of a failure. */
-export function phaseLabel(run: Pick<RunView, "phase" | "verdict">): Label {
+export function phaseLabel(run: Pick<RunView, "phase" | "verdict" | "wasReverted">): Label {
+  if (run.wasReverted) return PHASE.reverted;
   return run.phase === "paused" && !hasFailed(run) ? { ...PHASE.paused, tone: "away" } : PHASE[run.phase];
 }
 
@@ -190,6 +192,12 @@ export const STATE: Readonly<Record<BundleState, string>> = {
   stuck: "stuck",
   none: "not installed",
 };
+
+/** People know *revert* as their command and *commit* from Git, so the page uses other words. */
+export function eventKindText(kind: EventKind): string {
+  if (kind === "committed") return "updated";
+  return kind === "reverting" || kind === "reverted" ? STATE[kind] : kind;
+}
 
 /** Whether the failure of this version keeps the site from running what it should. */
 export function isPresentFailure(bundle: BundleView, digest: string | null): boolean {

@@ -11,7 +11,9 @@ type Group = BundleRevertView["groups"][number];
 const NAMED = 3;
 const WAITS = { connection: "when connected", hold: "after the hold", drive: "with the next USB drive" } as const;
 
-export function revertHeadline({ bundle, to, versions, runs }: BundleRevertView): string {
+export function revertHeadline(view: BundleRevertView): string {
+  const { bundle, to, runs, revertedBefore = [] } = view;
+  const versions = view.versions.filter((version) => !revertedBefore.includes(version));
   const names = `${bundle} ${listFirst(versions, NAMED)}`;
   if (runs.length === 0) {
     const done = `${names} ${versions.length === 1 ? "is" : "are"} reverted already`;

@@ -8,13 +8,31 @@ import { isOrAre, sitesOf } from "./site-health.ts";
 
 const MAX_NAMES = 3;
 
+interface Headline {
+  text: string;
+  tone: Tone;
+}
+
 /**
  * For example: `51 of 400 sites are updated, and pos is unhealthy at 2 sites.` Returns null
  * for an archived run.
  */
-export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
-  const { bundle, unhealthy, removes, byDrive } = run;
+export function runHeadline(run: RunView): Headline | null {
+  const { unhealthy, running, isPartial } = run;
   if (unhealthy === undefined) return null;
+  const { text, tone } = running === undefined || run.removes ? progressHeadline(run) : pastHeadline(run, running);
+  return { text: isPartial ? `${text} This counts only the sites of your role.` : text, tone };
+}
+
+/** The results of a superseded run are history, so only the sites' reports say what runs now. */
+function pastHeadline(run: RunView, running: number): Headline {
+  const sites = sitesOf(running, runCounts(run).all);
+  if (!run.wasReverted || run.keepsContent) return { text: `${run.version} now runs at ${sites}.`, tone: "none" };
+  return { text: `${run.version} was reverted, and now runs at ${sites}.`, tone: "warn" };
+}
+
+function progressHeadline(run: RunView): Headline {
+  const { bundle, unhealthy = [], removes, byDrive } = run;
   const own = unhealthy.find((each) => each.bundle === bundle);
   const isElsewhere = own !== undefined && !isReverted(run) && hasNotReached(run, own);
   const remark = isElsewhere ? ", which this run has not reached" : "";
@@ -46,8 +64,8 @@ function hasNotReached({ waves, crashes }: RunView, unhealthy: { sites: number; 
   return unhealthy.sites === unhealthy.first.length || isWell;
 }
 
-function isReverted({ rollback }: RunView): boolean {
-  return rollback !== undefined;
+function isReverted({ rollback, wasReverted }: RunView): boolean {
+  return rollback !== undefined || wasReverted === true;
 }
 
 /**
@@ -58,9 +76,12 @@ export function runCounts(run: RunView): { done: number; failed: number; all: nu
   // Sites that are retired, or cannot run the version, were never meant to get it.
   const sites = run.waves.flatMap((wave) => wave.sites).filter(({ outcome }) => outcome !== "ineligible");
   const unhealthy = isReverted(run) ? 0 : sites.filter(({ note }) => note === "unhealthy").length;
+  const haveVersion = run.waves.reduce((sum, wave) => sum + (wave.haveVersion ?? 0), 0);
+  // A site that has rolled back because of a revert has not failed.
+  const failures = isReverted(run) ? FAILED_OUTCOMES.filter((outcome) => outcome !== "reverted") : FAILED_OUTCOMES;
   return {
-    done: sites.filter(({ outcome }) => outcome === "succeeded").length + unhealthy,
-    failed: sites.filter(({ outcome }) => FAILED_OUTCOMES.includes(outcome)).length,
+    done: sites.filter(({ outcome }) => outcome === "succeeded").length + unhealthy + haveVersion,
+    failed: sites.filter(({ outcome }) => failures.includes(outcome)).length,
     all: sites.length,
   };
 }

@@ -17,6 +17,11 @@ export function decisiveReason({ heldBy = [] }: Pick<RunView, "heldBy">, ...reas
   return first !== undefined && reasons.includes(first.reason) ? first : undefined;
 }
 
+/** Names the people who have approved already, and the person who has started the run. */
+export function excludedApprovers(run: Pick<RunView, "heldBy">): string[] {
+  return [excludedApprover(run) ?? [], decisiveReason(run, "approval")?.approvedBy ?? []].flat();
+}
+
 /** Names the person who has started the run, and so cannot give the approval that it waits for. */
 export function excludedApprover(run: Pick<RunView, "heldBy">): string | undefined {
   return decisiveReason(run, "approval", "takeovers")?.figures["notBy"]?.toString();

@@ -1,4 +1,5 @@
 /** These pages come from a real engine, whose clock the tests move. */
+
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
@@ -6,6 +7,8 @@ import type { HubLab } from "../hub/engine/hub-lab.ts";
 import { startApi } from "../hub/http/start-api.ts";
 import { HOUR, OnCallLab } from "../hub/views/on-call-lab.ts";
 import { MERGE, pausedVersion } from "../hub/views/paused-version.ts";
+import { ShopLab } from "../hub/views/shop-lab.ts";
+import { waitFor } from "../support/wait.ts";
 import { axeViolations } from "./axe.ts";
 import { startChromium } from "./chromium.ts";
 import { openPage } from "./open-page.ts";
@@ -103,4 +106,96 @@ test("a failed merge is red, its version has one card, and Revert covers all its
   await dialog.getByText("The revert has begun").waitFor();
   await lab.pass(15);
   expect(new Set(Array.from(lab.sites.values(), (site) => site.version("pos")))).toEqual(new Set(["1.0.0"]));
+});
+
+async function send(page: Page, label: string, reason: string): Promise<void> {
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Reason").fill(reason);
+  await dialog.getByLabel("Token", { exact: true }).fill(TOKEN);
+  await dialog.getByLabel("Your name").fill("ada");
+  await dialog.getByRole("button", { name: label, exact: true }).click();
+}
+
+async function checkOnPhone(page: Page, name: string): Promise<void> {
+  await check(page, name);
+  await page.setViewportSize({ width: 360, height: 1100 });
+  await check(page, `${name}-phone`);
+  await page.setViewportSize({ width: 1360, height: 900 });
+}
+
+test("an application's page reverts two bad versions to a chosen one, and then says so", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0");
+  await lab.release("1.2.0");
+  const page = await open(lab, "/bundles/pos?base=1.0.0");
+  await page.getByRole("row", { name: /^1.2.0.*stable.*4 sites/ }).waitFor();
+  await page.getByRole("button", { name: "Revert to an earlier version" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Revert to").selectOption("1.0.0");
+  await dialog.getByText("This reverts pos 1.1.0, 1.2.0 to 1.0.0").waitFor();
+  await checkOnPhone(page, "revert-choice");
+  await send(page, "Revert", "wrong prices");
+  await dialog.getByRole("button", { name: "Close" }).click();
+  await lab.pass(15);
+  await page.getByRole("row", { name: /^1.0.0.*stable.*4 sites/ }).waitFor();
+  await page.getByRole("row", { name: /^1.1.0.*reverted by ada.*: wrong prices/ }).waitFor();
+  await checkOnPhone(page, "versions");
+});
+
+test("a pause passes a new wave, and a second resume with the same reason is a new request", async () => {
+  const lab = await ShopLab.running();
+  const waves = ["lab", "early", "rest"].map((name, index) => ({ name, soak: "1h", ...(index < 2 && { take: 1 }) }));
+  await lab.release("1.1.0", { waves });
+  const page = await open(lab, "/rollouts/pos");
+  const phase = () => lab.view("pos-2")?.phase;
+  await page.getByRole("button", { name: "Pause", exact: true }).click();
+  await lab.hub.act({ run: "pos-2", verb: "promote", wave: "lab", who: "grace", reason: "it is fine" });
+  await send(page, "Pause", "odd");
+  await waitFor(() => expect(phase()).toBe("paused"));
+  for (const round of ["first", "second"]) {
+    await page.getByRole("button", { name: "Resume", exact: true }).click();
+    await send(page, "Resume", "fixed");
+    await waitFor(() => expect(phase(), round).toBe("rolling"));
+    await page.getByRole("dialog").waitFor({ state: "hidden" });
+    await lab.hub.act({ run: "pos-2", verb: "pause", who: "grace", reason: round });
+  }
+});
+
+test("a selection survives a search, a dialog has only its own answer, and a failure is no lack of matches", async () => {
+  const lab = await ShopLab.running();
+  const page = await open(lab, "/sites");
+  const dialog = page.getByRole("dialog");
+  for (const site of ["s-1", "s-3"]) {
+    await page.getByLabel("Find").fill(site);
+    await page.getByText("1 of 4 sites").waitFor();
+    await page.getByLabel(`Select ${site}`).check();
+  }
+  await page.getByText("1 not in this list").waitFor();
+  await checkOnPhone(page, "selection");
+
+  const slow = Promise.withResolvers<void>();
+  await page.route("**/sync", (route) => slow.promise.then(() => route.fulfill({ json: { words: "has synced" } })));
+  await page.getByRole("button", { name: "Sync" }).click();
+  await send(page, "Sync", "slow");
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  await page.getByRole("button", { name: "Hold" }).click();
+  const answered = page.waitForResponse("**/s-3/sync");
+  slow.resolve();
+  await answered;
+  await send(page, "Hold", "stock-taking");
+  await dialog.getByText(/s-1: begins no update.*s-3: begins no update/s).waitFor();
+  await dialog.getByRole("button", { name: "Close" }).click();
+
+  await page.evaluate(() => (globalThis.fetch = () => Promise.reject(new Error("the hub is down"))));
+  await page.getByRole("combobox", { name: "Search" }).fill("kiel");
+  await page.getByText("The hub does not answer.").waitFor();
+});
+
+test("a merge's page leads to exactly the sites that its change has reached", async () => {
+  const page = await open(await pausedVersion(), `/commits/${MERGE}`);
+  await page.getByRole("columnheader", { name: "Reached" }).waitFor();
+  await checkOnPhone(page, "merge");
+  const count = /It runs at (\d+) of/.exec(await page.locator(".health").innerText())?.[1];
+  await page.goto(new URL(`/sites?find=commit:${MERGE.slice(0, 10)}`, page.url()).href);
+  await page.getByText(new RegExp(`^${count} of \\d+ sites`)).waitFor();
 });

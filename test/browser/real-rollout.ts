@@ -106,7 +106,7 @@ async function startOnlyRecords(page: Page): Promise<void> {
   await dialog.getByRole("button", { name: "Start" }).click();
   await dialog.waitFor({ state: "hidden", ...STEP });
   await page.getByRole("region", { name: "Details" }).getByRole("link", { name: "pos", exact: true }).click();
-  await page.getByRole("heading", { name: "pos new site records" }).waitFor(STEP);
+  await page.locator(".page-title", { hasText: /pos 1\.0\.0.*new site records/ }).waitFor(STEP);
   await page.getByText("candidate 1.1.0 (stopped)").waitFor(STEP);
 }
 

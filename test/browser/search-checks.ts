@@ -105,9 +105,9 @@ export const SEARCH_CHECKS: readonly Check[] = [
       try {
         const page = await stage.open({}, "events?find=boot");
 
-        for (const last of [901, 701, 501, 301, 101]) {
+        for (const last of [1001, 901, 801, 701, 601, 501, 401, 301, 201, 101]) {
           await page.getByText(`boot ${last}.`).waitFor();
-          await counts(page.locator(".events li"), 200);
+          await counts(page.locator(".events li"), 100);
           await page.getByRole("link", { name: "Older" }).click();
         }
         await counts(page.locator(".events li"), 100);

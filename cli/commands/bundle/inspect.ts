@@ -5,6 +5,7 @@ import { compareVersionOrder, type VersionOrder } from "../../../shared/document
 import { isSizeKey } from "../../../shared/images/image-sizes.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { plainJson } from "../../../shared/plain-text.ts";
+import { fateLabel } from "../../../shared/texts/fate-text.ts";
 import { formatLogTime } from "../../../shared/texts/time-text.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import type { NumberedVersion } from "../../../shared/version-order.ts";
@@ -38,13 +39,13 @@ export function addInspectCommands(command: Command, context: CliContext): void 
             .map(({ name, version, pair, state, digest }) => ({ name, version, order: pair, state, digest })),
         );
       }
-      const reverted = await revertedVersions(context, names);
+      const fates = await fatesOfVersions(context, names);
       const rows = versions.flat().map(({ name, version, pair, state, digest }) => {
         return [
           `${name}@${version}`,
           pair.join("."),
           `sha256:${digest.slice(0, 12)}`,
-          state + (reverted.get(digest) ?? ""),
+          state + (fates.get(digest) ?? ""),
         ];
       });
       context.printTable(rows);
@@ -74,21 +75,19 @@ export function addInspectCommands(command: Command, context: CliContext): void 
     });
 }
 
-/** Returns a remark for each reverted digest. Only the hub knows them, if it can be asked. */
-async function revertedVersions(context: CliContext, bundles: readonly string[]): Promise<Map<string, string>> {
+/** Says for each digest what became of it. Only the hub knows that, if it can be asked. */
+async function fatesOfVersions(context: CliContext, bundles: readonly string[]): Promise<Map<string, string>> {
   const answers = await askHub(context, (hub) =>
     Promise.allSettled(bundles.map((name) => hub.get(bundleDetails, `/api/v1/bundles/${name}`))),
   );
   const versions = (answers || []).flatMap((answer) => (answer.status === "fulfilled" ? answer.value.versions : []));
   return new Map(
-    versions.flatMap(({ published, runs }): [string, string][] => {
-      // A later run of the same rollout may have started the version again.
-      const rollouts = [...Map.groupBy(runs, ({ rollout }) => rollout)].flatMap(([rollout, [newest]]) =>
-        newest?.result === "reverted" || newest?.phase === "reverted" || newest?.phase === "reverting" ? rollout : [],
+    versions.flatMap(({ published, rollouts = [] }): [string, string][] => {
+      const remarks = Array.from(
+        Map.groupBy(rollouts, (fate) => fateLabel(fate).text),
+        ([text, same]) => `, ${text} in ${same.map(({ rollout }) => rollout).join(", ")}`,
       );
-      return published === null || rollouts.length === 0
-        ? []
-        : [[published.digest, `, reverted in ${rollouts.join(", ")}`]];
+      return published === null ? [] : [[published.digest, remarks.join("")]];
     }),
   );
 }

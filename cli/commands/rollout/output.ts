@@ -40,17 +40,22 @@ function titleOf({ id, bundle, version, removes }: RunView): string {
   return `${id} ${bundle} ${removes ? "removal" : version}`;
 }
 
+/** It matters more that a run was reverted than that a newer run has followed it. */
+function shownPhase({ wasReverted, phase }: RunView): string {
+  return wasReverted ? "reverted" : phase;
+}
+
 function whatHappened(run: RunView): string {
   const { words } = run;
-  // It matters more that a run was reverted than that a newer run has followed it.
-  const phase = run.wasReverted ? "reverted" : run.phase;
+  const phase = shownPhase(run);
   const beginsWithPhase = words.toLowerCase().startsWith(phase);
   return `${titleOf(run)} ${beginsWithPhase ? phase + words.slice(phase.length) : `${phase}: ${words}`}`;
 }
 
 /** Says how far the run has come, what happened, and what to do next. */
 function summaryLines(run: RunView, now: number): string[] {
-  const { phase, words } = run;
+  const { words } = run;
+  const phase = shownPhase(run);
   const headline = runHeadline(run);
   const head = headline ? [`${titleOf(run)} ${phase}: ${headline.text}`, words] : [whatHappened(run)];
   return [

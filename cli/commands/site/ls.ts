@@ -25,6 +25,7 @@ interface ListOptions extends HubOptions, OutputOption {
 
 export function siteLsCommand(context: CliContext): Command {
   return withHubAddress(new Command("ls").description("list sites: what they run, and why not something else"))
+    .argument("[words...]", "only sites that match all of these, as in the web UI: Kiel 2 offline pos@1.4.0")
     .option("-l, --selector <labels>", "only sites with these labels, as for kubectl: ring=lab,region in (north,south)")
     .option("--version <version>", "only sites that run this version: 1.4.0 or pos@1.4.0")
     .option("--image <image>", "only sites that run this image: till or registry.example.com/till:1.2.0", parseImage)
@@ -33,7 +34,7 @@ export function siteLsCommand(context: CliContext): Command {
     .option("--offline-for <duration>", "only sites that have been offline for more than this: 7d", parseSeconds)
     .option("--waiting", "list the machines that ask to join instead")
     .addOption(outputOption())
-    .action(async (options: ListOptions) => {
+    .action(async (words: string[], options: ListOptions) => {
       const { selector, state: states, cause: causes, offlineFor, image } = options;
       const hub = new HubClient(context, options);
       if (options.waiting) {
@@ -42,7 +43,16 @@ export function siteLsCommand(context: CliContext): Command {
         return printWaiting(context, await hub.joins(), options);
       }
       const { bundle, version } = options.version === undefined ? {} : parseBundleVersion(options.version);
-      const query = { selector, states, causes, offlineFor, bundle, version, image };
+      const query = {
+        find: words.join(" ") || undefined,
+        selector,
+        states,
+        causes,
+        offlineFor,
+        bundle,
+        version,
+        image,
+      };
       if ((options.output ?? "table") !== "table")
         return printSites(context, await querySites(hub, query), options.output);
       const { sites, usual } = await briefSites(hub, query);

@@ -1,7 +1,9 @@
 import * as z from "zod/mini";
 import { bundleDetails as detailsSchema, bundleList as listSchema } from "../../../shared/api/bundle.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { runChanges } from "../../../shared/api/rollout.ts";
+import { formatTimestamp, version } from "../../../shared/documents/schema-types.ts";
 import { bundleDetails, bundleList } from "../../views/bundles/bundle-details.ts";
+import { changesBetween } from "../../views/bundles/version-changes.ts";
 import { type ApiRoute, positiveNumber, readRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
 
@@ -29,15 +31,35 @@ const DETAILS = readRoute({
     const changes = await versionLog.changesOf(name);
     const details = bundleDetails(name, seen.hub.read(), changes);
     if (details === null) return problemResponse("not-found", `there is no bundle ${name}`);
-    const complete = await seen.hub.eventsCompleteSince();
+    const complete = versionLog.readSince ?? (await seen.hub.eventsCompleteSince());
     const versions = details.versions.filter(({ sites }, index) => index < last || sites.count > 0);
     const history = {
       ...details.history,
-      versions: details.history.versions.slice(-last),
+      versions: details.history.versions.filter(
+        ({ sites }, index, all) => index >= all.length - last || (sites.at(-1) ?? 0) > 0,
+      ),
       ...(complete !== null && { completeSince: formatTimestamp(complete) }),
     };
     return { ...details, versions, history };
   },
 });
 
-export const BUNDLE_ROUTES: readonly ApiRoute[] = [LIST, DETAILS];
+const CHANGES = readRoute({
+  name: "compareVersions",
+  path: "/api/v1/bundles/{name}/changes",
+  summary: "The objects and images that differ between two versions of a bundle",
+  query: z.strictObject({ from: version, to: version }),
+  answer: runChanges,
+  handle: ({ seen, parameters: { name }, query }) => {
+    const snapshot = seen.hub.read();
+    const [from, to] = [query.from, query.to].map((wanted) => {
+      const found = snapshot.bundles.get(name)?.get(wanted);
+      return found?.kind === "accepted" ? { version: wanted, digest: found.digest } : undefined;
+    });
+    if (from === undefined || to === undefined)
+      return problemResponse("not-found", `${name} has no version ${from === undefined ? query.from : query.to}`);
+    return changesBetween(name, [from, to], snapshot, seen.mirrorFor(name));
+  },
+});
+
+export const BUNDLE_ROUTES: readonly ApiRoute[] = [LIST, DETAILS, CHANGES];

@@ -1,9 +1,9 @@
-import { setImmediate } from "node:timers/promises";
 import * as z from "zod/mini";
 import { eventList } from "../../../shared/api/fleet.ts";
 import { formatTimestamp, siteId, timestamp } from "../../../shared/documents/schema-types.ts";
 import type { StoredEvent } from "../../store/store.ts";
 import { versionsAndRemovals } from "../../views/bundles/known-versions.ts";
+import { eventsInPeriod } from "../../views/fleet/events-in-period.ts";
 import { eventView } from "../../views/fleet/fleet-view.ts";
 import type { HubPort } from "../../views/snapshot.ts";
 import { type ApiRoute, positiveNumber, readRoute } from "../api-route.ts";
@@ -51,26 +51,12 @@ async function findEvents(
   // Only the hub's own events name a person, so a search by person skips the sites' many events.
   { who, site = who === undefined ? undefined : "", since, until, before, limit }: EventQuery,
 ): Promise<{ events: StoredEvent[]; next: number | null }> {
-  const start = since === undefined ? 0 : Date.parse(since);
-  const end = until === undefined ? Number.POSITIVE_INFINITY : Date.parse(until);
-  const size = who === undefined && until === undefined ? limit : EVENTS_PER_READ;
+  const period = { site, before, since: since ? Date.parse(since) : 0, until: until ? Date.parse(until) : undefined };
   const events: StoredEvent[] = [];
-  for (let last = before; ;) {
-    const rows = await hub.events({
-      limit: size,
-      ...(site !== undefined && { site }),
-      ...(last !== undefined && { before: last }),
-    });
-    const recent = rows.filter(({ at }) => at >= start);
-    events.push(...recent.filter(({ at, event }) => at < end && (who === undefined || event.who === who)));
-    if (events.length >= limit) {
-      const page = events.slice(0, limit);
-      const isLast = events.length === limit && recent.length < size;
-      return { events: page, next: isLast ? null : (page.at(-1)?.row ?? null) };
-    }
-    if (recent.length < size) return { events, next: null };
-    last = rows.at(-1)?.row;
-    // Yields to the event loop, because reading all events at once would block the hub.
-    await setImmediate();
+  // One further event shows that there is a next page.
+  for await (const rows of eventsInPeriod(hub, period, who === undefined ? limit + 1 : EVENTS_PER_READ)) {
+    events.push(...rows.filter(({ event }) => who === undefined || event.who === who));
+    if (events.length > limit) return { events: events.slice(0, limit), next: events[limit - 1]?.row ?? null };
   }
+  return { events, next: null };
 }

@@ -1,5 +1,6 @@
 import type { Context, Hono } from "hono";
 import { runsUnfinishedAt } from "../../views/fleet/planned-freezes.ts";
+import { eventPage } from "../../views/pages/event-page.ts";
 import { FleetMoment } from "../../views/pages/fleet-moment.ts";
 import { fleetVerbPreview, rolloutPage } from "../../views/pages/run-page.ts";
 import { sitesCsv, siteTable } from "../../views/pages/site-table.ts";
@@ -14,6 +15,9 @@ export function addPageRoutes(app: Hono): void {
   app.get("/api/ui/fleet-verbs", (context) => json(context, fleetVerbPreview(momentOf(context))));
   app.get("/api/ui/unfinished", (context) =>
     json(context, runsUnfinishedAt(seenBy(context).hub.read(), Date.parse(context.req.query("at") ?? "") || 0)),
+  );
+  app.get("/api/ui/events", async (context) =>
+    json(context, await eventPage(seenBy(context).hub, context.req.query())),
   );
   app.get("/api/ui/sites", (context) => json(context, siteTable(momentOf(context), context.req.query())));
   app.get("/api/ui/sites.csv", (context) => {

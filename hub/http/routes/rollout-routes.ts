@@ -9,19 +9,16 @@ import {
 } from "../../../shared/api/rollout.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { textPattern } from "../../../shared/documents/schema-types.ts";
-import { AppError } from "../../../shared/errors.ts";
-import { MirrorFolder } from "../../../shared/mirror/mirror-folder.ts";
-import { readVersion } from "../../../shared/mirror/mirror-version.ts";
-import { noJournal } from "../../../shared/ports.ts";
 import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
 import { RUN_PHASES } from "../../../shared/run-verbs.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import { jobsOfRollbackRun } from "../../rollout/model/purpose.ts";
 import type { Run } from "../../rollout/model/run.ts";
+import { versionAccounts } from "../../views/bundles/version-accounts.ts";
+import { changesBetween, versionBefore } from "../../views/bundles/version-changes.ts";
 import { rolloutList, rolloutViews, runViews } from "../../views/fleet/fleet-view.ts";
 import { otherRunsOfVersion } from "../../views/runs/other-rollouts.ts";
 import { rolloutDetails, runDetails, runsCompleteSince } from "../../views/runs/rollout-details.ts";
-import { contentChanges, imageChanges, type NamedVersion, versionBefore } from "../../views/runs/run-changes.ts";
 import { allRuns, type HubPort, type Snapshot } from "../../views/snapshot.ts";
 import { type ApiRoute, positiveNumber, readRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
@@ -76,6 +73,7 @@ const DETAILS = readRoute({
     const details = rolloutDetails(
       rollout,
       runs.flatMap((run, index) => (views[index] === undefined ? [] : [[run, views[index]]])),
+      versionAccounts(snapshot),
     );
     return { ...details, completeSince: runsCompleteSince(all) };
   },
@@ -100,24 +98,15 @@ const RUN = readRoute({
 const CHANGES = readRoute({
   name: "getChanges",
   path: "/api/v1/rollouts/{name}/runs/{id}/changes",
-  summary: "The objects and images that the version of a run changes, against the version before",
+  summary: "The objects and images that the version of a run changes, against the stable version before it",
   query: z.strictObject({}),
   answer: runChanges,
   handle: async ({ seen, parameters: { name, id } }) => {
     const found = await findRun(seen.hub, name, id);
     if (found === undefined) return problemResponse("not-found", `rollout ${name} has no run ${id}`);
     const { target } = found.run;
-    const before = versionBefore(found.run, found.snapshot);
-    const known = { from: before?.version ?? null, images: imageChanges(before, target, found.snapshot) };
-    const folder = seen.mirrorFor(target.bundle);
-    if (folder === null) return { ...known, content: null, missing: "they need a role for all sites" };
-    const read = (version: NamedVersion) => readVersion(new MirrorFolder(folder, noJournal), target.bundle, version);
-    try {
-      return { ...known, content: contentChanges(before && (await read(before)), await read(target)), missing: null };
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      return { ...known, content: null, missing: "the hub's mirror has no complete copy of the versions" };
-    }
+    const versions = [versionBefore(found.run, found.snapshot), target] as const;
+    return changesBetween(target.bundle, versions, found.snapshot, seen.mirrorFor(target.bundle));
   },
 });
 

@@ -20,6 +20,8 @@ import { CAUSE_WORDS, STATE_WORDS } from "../../../shared/findings/site-filter.t
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
 import { isFinal } from "../../rollout/model/run.ts";
 import { knownVersions } from "../../views/bundles/known-versions.ts";
+import { FleetMoment } from "../../views/pages/fleet-moment.ts";
+import { searchSites } from "../../views/pages/site-search.ts";
 import { siteDetails } from "../../views/sites/site-details.ts";
 import { siteList, siteRows } from "../../views/sites/site-list.ts";
 import { siteObjectList } from "../../views/sites/site-objects.ts";
@@ -55,6 +57,8 @@ const LIST = readRoute({
   query: z.strictObject({
     /** The syntax is that of `kubectl get -l`, as in `ring=lab,region in (north,south),!closed`. */
     selector: z.optional(selector),
+    /** Selects sites by words, as the web UI does: `Kiel 2 offline pos@1.4.0`. */
+    find: z.optional(z.string().check(z.maxLength(500))),
     /** Selects the sites with this id or display name. */
     name: z.optional(z.string().check(z.maxLength(200))),
     /** Selects sites by a comma-separated list of states, also by `failed` and `moving`. */
@@ -88,6 +92,10 @@ const LIST = readRoute({
   handle: ({ seen, query }) =>
     siteList(seen.hub.read(), seen.connections(), {
       ...query,
+      found:
+        query.find === undefined
+          ? undefined
+          : new Set(searchSites(new FleetMoment(seen), query.find).map(({ id }) => id)),
       selector: query.selector ?? {},
       states: query.state,
       causes: query.cause,

@@ -50,12 +50,20 @@ export function previewBundleRevert(
     .flatMap(({ name }) => [...(facts.history.rollouts.get(name)?.reverted.values() ?? [])])
     .map((each) => each.target)
     .filter((each) => choices === undefined && (target === null || compareVersions(each, target) > 0));
+  const revertedBefore = reverted.filter(
+    ({ digest, version }) =>
+      runs.every(
+        ({ rollout, target: present }) => present.digest !== digest && !isNewlyReverted(digest, rollout, facts, before),
+      ) && groups.every(({ from }) => from !== version),
+  );
   const { migrated, mayFail, deletes, needed, jobs } = summary;
   return {
     bundle,
     to: target?.version ?? null,
     ...(choices && { choices }),
     versions: [...new Set(reverted.toSorted(compareVersions).map(({ version }) => version))],
+    ...(runs.length > 0 &&
+      revertedBefore.length > 0 && { revertedBefore: revertedBefore.map(({ version }) => version) }),
     runs: runs.map(({ id, rollout }) => ({ id, rollout })),
     groups: groups.toSorted(
       (a, b) => Number(a.from === a.to) - Number(b.from === b.to) || b.sites.length - a.sites.length,
@@ -67,6 +75,12 @@ export function previewBundleRevert(
     ...(deletes && { deletes }),
     ...(needed && { needed }),
   };
+}
+
+function isNewlyReverted(digest: string, rollout: string, after: BundleFacts, before: BundleFacts): boolean {
+  const isReverted = ({ history }: BundleFacts): boolean =>
+    [...(history.rollouts.get(rollout)?.reverted.values() ?? [])].some(({ target }) => target.digest === digest);
+  return isReverted(after) && !isReverted(before);
 }
 
 function whyUntouched(site: SiteState): string {

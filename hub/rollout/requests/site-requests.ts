@@ -128,7 +128,8 @@ export function askAgain(verb: "retry" | "redeploy", site: SiteState, facts: Bun
   const desired = desiredVersion({ ...site, asked }, facts, () => true);
   const { revision } = desired;
   if (revision?.mayStart === true && revision.record === record && (!isRetry || revision.retry === again.retry)) {
-    return { asked, message: `${bundle} is assigned again with site record ${record}` };
+    const wait = member.site.presence === "offline" ? "; the site is offline, and gets it when it connects" : "";
+    return { asked, message: `${bundle} is assigned again with site record ${record}${wait}` };
   }
   return { refusal: whyNotAgain(desired, site, sent) };
 }

@@ -1,35 +1,42 @@
-import type { BundleDetails, BundleVersionView } from "../../../shared/api/bundle.ts";
+import type { BundleDetails, BundleVersionView, FateView } from "../../../shared/api/bundle.ts";
 import type { PageView } from "../../../shared/api/pages.ts";
 import { isOldAtSites } from "../../../shared/findings/status/arrange.ts";
 import { BROKEN_SITES } from "../../../shared/findings/status/entries.ts";
 import { runHref, sitesHref } from "../../../shared/findings/status/links.ts";
-import { leadingStage, stageLabel } from "../../../shared/findings/status/stage-text.ts";
-import { formatCount, resultLabel } from "../../../shared/texts/labels.ts";
+import { leadingStage } from "../../../shared/findings/status/stage-text.ts";
+import { listFirst } from "../../../shared/list-first.ts";
+import { fateLabel, stopText } from "../../../shared/texts/fate-text.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import { Cards, OlderCards } from "../parts/cards.tsx";
-import { hubNow, TimeAgo } from "../parts/clock.tsx";
+import { hubNow, Time, TimeAgo } from "../parts/clock.tsx";
 import { Commit } from "../parts/commit.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { ListTable } from "../parts/list-table.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { colourOf } from "../parts/plot-colour.ts";
+import { isRevertTarget } from "../parts/revert-form.tsx";
 import { Section } from "../parts/section.tsx";
 import { Stages } from "../parts/stages.tsx";
-import { Incomplete, Loading, Refused } from "../parts/states.tsx";
+import { Loading, Refused } from "../parts/states.tsx";
+import { openRevert } from "../parts/verb-dialog.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { cards } from "../state/cards.ts";
 import { useHub } from "../state/hub-answer.ts";
-import { fleetStatus, hubMessages } from "../state/hub-stream.ts";
+import { fleetStatus } from "../state/hub-stream.ts";
+import { mayUse } from "../state/person.ts";
 import { hrefWith, queryValue } from "../state/router.ts";
 import { CrashBars } from "./crash-bars.tsx";
+import { VersionComparison } from "./version-comparison.tsx";
 
 const LAST_VERSIONS = 20;
+const MAX_ROLLOUTS = 3;
 
 /** Lists a bundle's versions, who signed them, what they were built from, and where they run. */
 export function BundlePage({ name, crashes, isAtBrokenSite }: { name: string } & NonNullable<PageView["bundle"]>) {
   const showsAll = queryValue("versions") === "all";
   const { data, refusal } = useHub<BundleDetails>(
     `/api/v1/bundles/${name}${showsAll ? "" : `?last=${LAST_VERSIONS}`}`,
-    hubMessages.value,
+    { isLive: true },
   );
   const row = fleetStatus.value?.bundles.find(({ bundle }) => bundle === name);
   const leading = row && leadingStage(row).version;
@@ -39,7 +46,11 @@ export function BundlePage({ name, crashes, isAtBrokenSite }: { name: string } &
   );
   return (
     <>
-      <PageTitle title={name} above={<a href="/applications">Applications</a>} />
+      <PageTitle
+        title={name}
+        above={<a href="/applications">Applications</a>}
+        actions={data !== null && <RevertButton {...data} />}
+      />
       {refusal !== null && <Refused refusal={refusal} />}
       {row !== undefined && (
         <section aria-labelledby="stages">
@@ -56,7 +67,7 @@ export function BundlePage({ name, crashes, isAtBrokenSite }: { name: string } &
 
           <section aria-labelledby="versions">
             <h2 id="versions">Versions</h2>
-            <ListTable class="versions" columns={["Version", "Change", "Last run", "Runs at", "Built"]}>
+            <ListTable class="versions" columns={["Version", "Change", "What became of it", "Runs at", "Built"]}>
               {data.versions.map((version) => (
                 <Version key={`${version.version} ${version.digest}`} details={data} version={version} />
               ))}
@@ -66,12 +77,18 @@ export function BundlePage({ name, crashes, isAtBrokenSite }: { name: string } &
                 <a href={hrefWith({ versions: "all" })}>Show all versions</a>
               </p>
             )}
+            {data.isPartial && <p class="quiet">The numbers count only the sites of your role.</p>}
           </section>
+          <VersionComparison details={data} />
           {data.history.times.length > 0 && (
             <section aria-labelledby="history">
               <h2 id="history">Sites on each version</h2>
               <VersionPlot bundle={data} />
-              <Incomplete what="events behind this chart" since={data.history.completeSince} />
+              {data.history.completeSince !== undefined && (
+                <p class="quiet">
+                  Before <Time at={data.history.completeSince} />, the chart lacks some sites.
+                </p>
+              )}
             </section>
           )}
         </>
@@ -85,20 +102,48 @@ export function BundlePage({ name, crashes, isAtBrokenSite }: { name: string } &
   );
 }
 
+function RevertButton({ bundle, versions }: BundleDetails) {
+  const hasWayBack = versions.slice(1).some(isRevertTarget);
+  if (!hasWayBack || !mayUse("revert")) return null;
+  return (
+    <button type="button" class="verb small" onClick={() => openRevert({ bundle })}>
+      Revert to an earlier version
+    </button>
+  );
+}
+
+/** Rollouts in which the version has had the same fate share one line. */
+function Fates({ fates }: { fates: readonly FateView[] }) {
+  const lines = [...Map.groupBy(fates, (fate) => `${fate.state} ${stopText(fate)}`)];
+  return (
+    <>
+      {lines.map(([key, same]) => {
+        const fate = same[0] as FateView;
+        return (
+          <div key={key}>
+            <a href={runHref({ rollout: fate.rollout, id: fate.run })}>
+              <Badge sign={fateLabel(fate)} />
+            </a>
+            {lines.length > 1 && (
+              <span class="detail">
+                in{" "}
+                {listFirst(
+                  same.map(({ rollout }) => rollout),
+                  MAX_ROLLOUTS,
+                )}
+              </span>
+            )}
+            {fate.reason !== undefined && <span class="detail">{stopText(fate)}</span>}
+          </div>
+        );
+      })}
+    </>
+  );
+}
+
 function Version({ details, version: entry }: { details: BundleDetails; version: BundleVersionView }) {
-  const { version, digest, removes, published, refused, runs, sites, waiting } = entry;
+  const { version, digest, removes, published, refused, rollouts = [], sites, waiting } = entry;
   const name = version ?? digest?.slice(0, 8) ?? "unknown";
-  // A version that has completed in staging may still be under way, or have failed, elsewhere.
-  const latest = runs.filter((each) => each === runs.find(({ rollout }) => rollout === each.rollout));
-  const run =
-    latest.find(({ phase }) => phase === "paused") ??
-    latest.find(({ phase, result }) => (result ?? phase) !== "completed") ??
-    latest[0];
-  const stage = fleetStatus.value?.bundles
-    .flatMap(({ stages }) => stages.flat())
-    .find(({ rollout }) => rollout === run?.rollout);
-  // A pause by a person is not a failure, so it does not get the colour of a failure.
-  const label = run && (run.phase === "paused" && stage?.state === "paused" ? stageLabel(stage) : resultLabel(run));
   return (
     <tr>
       <th scope="row">
@@ -112,11 +157,7 @@ function Version({ details, version: entry }: { details: BundleDetails; version:
         {refused !== null && <p class="state tone-bad">refused: {refused.message}</p>}
       </td>
       <td>
-        {run && label && (
-          <a href={runHref(run)} aria-label={`Last run, ${label.text}`}>
-            <Badge sign={label} />
-          </a>
-        )}
+        <Fates fates={rollouts} />
       </td>
       <td class="number">
         {sites.count > 0 ? (

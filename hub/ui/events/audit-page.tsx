@@ -9,7 +9,6 @@ import { SiteLink } from "../parts/site-link.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
 import { useStillRows } from "../parts/still-list.tsx";
 import { useHub, useSettled } from "../state/hub-answer.ts";
-import { hubMessages } from "../state/hub-stream.ts";
 import { hrefWith, queryValue } from "../state/router.ts";
 import { siteName } from "../state/site-names.ts";
 
@@ -33,7 +32,7 @@ export function AuditPage() {
   const filter = useSettled(filterQuery());
   const path = `/api/v1/audit?limit=${PAGE_ROWS}&${filter}${before === null ? "" : `&before=${before}`}`;
   // A search may read the whole log, so only the newest page without a filter follows the hub.
-  const { data, refusal } = useHub<AuditList>(path, before === null && filter === "" ? hubMessages.value : null);
+  const { data, refusal } = useHub<AuditList>(path, { isLive: before === null && filter === "" });
   const [entries, update] = useStillRows(path, data?.entries ?? [], ({ number }) => number);
   const csv = (
     <a class="verb small" href={`/api/ui/audit.csv?${filter}`} download>

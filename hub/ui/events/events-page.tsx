@@ -1,59 +1,51 @@
 import { useMemo } from "preact/hooks";
-import type { EventList as Events, EventView } from "../../../shared/api/fleet.ts";
+import type { EventPage } from "../../../shared/api/pages.ts";
 import { siteId } from "../../../shared/documents/schema-types.ts";
 import type { EventKind } from "../../../shared/messages/event.ts";
-import { dayParameters } from "../parts/clock.tsx";
-import { EVENT_STYLE, EventList, kindText } from "../parts/event-list.tsx";
+import { eventKindText } from "../../../shared/texts/labels.ts";
+import { dayParameters, Time } from "../parts/clock.tsx";
+import { EVENT_STYLE, EventList } from "../parts/event-list.tsx";
 import { FilterField, SiteChoices, useFoundSites } from "../parts/filters.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Incomplete, Loading, Refused } from "../parts/states.tsx";
 import { useStillRows } from "../parts/still-list.tsx";
-import { useHub } from "../state/hub-answer.ts";
-import { hubMessages } from "../state/hub-stream.ts";
+import { useHub, useSettled } from "../state/hub-answer.ts";
 import { hrefWith, queryValue, setQuery } from "../state/router.ts";
 import { siteName } from "../state/site-names.ts";
 
 const KINDS = Object.keys(EVENT_STYLE) as EventKind[];
 /** The keys are the values of the query parameter `since`, in hours. */
 const SINCE = { "1": "the last hour", "12": "the last 12 hours", "24": "the last day", "168": "the last 7 days" };
-const PAGE_ROWS = 100;
-const MAX_ROWS = 200;
-/** The API returns at most this many events for one request. */
-const MOST = 1000;
-
 export function EventsPage() {
   const site = queryValue("site") ?? "";
-  const text = queryValue("find") ?? "";
+  const text = useSettled(queryValue("find") ?? "");
   const kind = queryValue("kind");
-  // A search loads more events than the list shows.
   const hours = queryValue("since");
   const day = queryValue("day");
-  const limit = text !== "" || kind !== null || hours !== null || day !== null ? MOST : PAGE_ROWS;
   const before = Number(queryValue("before")) || null;
   const period = useMemo(() => (day === null ? sinceText(hours) : `&${dayParameters(day) ?? ""}`), [hours, day]);
   const { choices, chosen, refusal: ofSearch } = useFoundSites(site);
   // A site that has left the fleet still has events under its id.
   const id = chosen?.id ?? (choices?.length === 0 && siteId.safeParse(site).success ? site : undefined);
   const isAmbiguous = site.trim() !== "" && id === undefined;
-  const path = `/api/v1/events?limit=${limit}${id ? `&site=${id}` : ""}${period}${before === null ? "" : `&before=${before}`}`;
-  const { data, refusal: ofEvents } = useHub<Events>(isAmbiguous ? null : path, hubMessages.value);
-  const refusal = ofSearch ?? ofEvents;
-  const found = (data?.events ?? []).filter((event) => matches(event, text));
-  const matching = found.filter((event) => kind === null || event.kind === kind);
-  const [shown, update] = useStillRows(
-    data === null ? "" : `${path} ${text} ${kind}`,
-    matching.slice(0, MAX_ROWS),
-    ({ row }) => row,
+  const filter = Object.entries({ site: id, find: text, kind, before }).flatMap(([name, value]) =>
+    value ? [[name, String(value)]] : [],
   );
-  const next = matching.length > shown.length || update ? shown.at(-1)?.row : data?.next;
+  const path = `/api/ui/events?${new URLSearchParams(filter)}${period}`;
+  // A search may read many events, so only the plain list and that of one site follow the hub.
+  const isLive = id !== undefined || (text === "" && kind === null && period === "");
+  const { data, refusal: ofEvents } = useHub<EventPage>(isAmbiguous ? null : path, { isLive });
+  const refusal = ofSearch ?? ofEvents;
+  const [shown, update] = useStillRows(data === null ? "" : path, data?.events ?? [], ({ row }) => row);
+  const next = update && data?.next != null ? shown.at(-1)?.row : data?.next;
   return (
     <>
       <PageTitle title="Events" />
       <div class="tools">
         <div class="conditions" role="group" aria-label="Filter by kind">
           {KINDS.map((name) => {
-            const count = found.filter((event) => event.kind === name).length;
+            const count = data?.counts[name] ?? 0;
             return count === 0 && kind !== name ? null : <KindChip key={name} name={name} count={count} kind={kind} />;
           })}
         </div>
@@ -93,12 +85,17 @@ export function EventsPage() {
       ) : (
         data === null && refusal === null && <Loading what="the events" />
       )}
+      {data?.countedSince !== undefined && (
+        <p class="quiet">
+          The counts and the search reach back only to <Time at={data.countedSince} />.
+        </p>
+      )}
       <Incomplete what="events" since={data?.completeSince} />
-      {data !== null && shown.length === 0 && (
+      {refusal === null && data !== null && shown.length === 0 && (
         <p class="empty-state">
-          {data.events.length === 0
+          {text === "" && kind === null
             ? `No events${id ? ` of ${siteName(id)}` : ""} ${period === "" ? "yet" : "in this time"}.`
-            : `None of the last ${data.events.length} events matches.`}
+            : "No event matches."}
         </p>
       )}
       <EventList events={shown} />
@@ -128,16 +125,7 @@ function KindChip({ name, count, kind }: { name: EventKind; count: number; kind:
       onClick={() => setQuery({ before: null, kind: kind === name ? null : name })}
     >
       <Icon name={icon} />
-      <b>{count}</b> {kindText(name)}
+      <b>{count.toLocaleString("en")}</b> {eventKindText(name)}
     </button>
   );
-}
-
-function matches({ site, bundle, version, code, object, words, who }: EventView, text: string): boolean {
-  if (text === "") return true;
-  const all = [site, site && siteName(site), bundle, version, code, object, words, who].join(" ").toLowerCase();
-  return text
-    .toLowerCase()
-    .split(/\s+/)
-    .every((term) => all.includes(term));
 }

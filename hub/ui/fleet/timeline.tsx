@@ -30,10 +30,9 @@ export function Timeline({ status }: { status: StatusView }) {
   const period = reach === 0 ? "" : `?since=${formatTimestamp(hour - reach)}&until=${formatTimestamp(hour + reach)}`;
   // The hub reads its database for this, so the page asks once a minute, or when plans change.
   const plans = [status.freezes, status.bundles.map(({ stages }) => stages.flat().map(({ state }) => state))];
-  const { data, refusal } = useHub<TimelineView>(
-    `/api/v1/timeline${period}`,
-    JSON.stringify([status.now.slice(0, 16), plans]),
-  );
+  const { data, refusal } = useHub<TimelineView>(`/api/v1/timeline${period}`, {
+    changed: JSON.stringify([status.now.slice(0, 16), plans]),
+  });
   return (
     <Section id="timeline" title="Timeline" tools={<Tabs look="switch" {...RANGE} />}>
       {refusal !== null && <Refused refusal={refusal} />}

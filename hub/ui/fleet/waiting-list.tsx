@@ -3,6 +3,7 @@ import { formatCount } from "../../../shared/texts/labels.ts";
 import type { WaitingMachine } from "../../../shared/texts/waiting-machines.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
+import { Prose } from "../parts/summary.tsx";
 import { joiningMachines } from "../state/joining.ts";
 import { mapSites } from "./site-overview.tsx";
 
@@ -32,7 +33,7 @@ export function WaitingList() {
       <p class="more quiet">
         {rows.length < machines.length && `${rows.length} of ${formatCount(machines.length, "machine")} listed. `}
         <span>
-          Accept them with <code>skerry site accept</code>.
+          <Prose text={`Accept them with ${acceptCommands(machines).join(" or ")}.`} />
         </span>
         {rows.length < machines.length && !showAll.value && (
           <button type="button" class="verb" onClick={() => (showAll.value = true)}>
@@ -42,6 +43,16 @@ export function WaitingList() {
       </p>
     </section>
   );
+}
+
+const MAX_COMMANDS = 3;
+
+/** A machine without a join file shows eight words, which only a person at the machine can read. */
+function acceptCommands(machines: readonly WaitingMachine[]): string[] {
+  const commands = machines.map(({ batch, statement: { site = "SITE" } }) =>
+    batch === null ? `\`skerry site accept ${site} --words WORDS\`` : `\`skerry site accept --batch ${batch}\``,
+  );
+  return [...new Set(commands)].slice(0, MAX_COMMANDS);
 }
 
 function Machine({ machine, isKnown }: { machine: WaitingMachine; isKnown: boolean }) {

@@ -102,7 +102,7 @@ export function KnownButton({ trouble }: { trouble: Trouble }) {
   );
 }
 
-function Known({ mark }: { mark: StatusEntry["known"] }) {
+export function Known({ mark }: { mark: StatusEntry["known"] }) {
   return mark === undefined ? null : <p>This is {knownText(mark, hubNow())}</p>;
 }
 
@@ -200,7 +200,7 @@ function Details({ card, explains = [] }: { card: Statement; explains?: readonly
 
 /** Returns null if the hub would refuse this step to the person who is signed in. */
 function buttonOf(step: StatusEntry["steps"][number], { steps }: StatusEntry): { text: string; open(): void } | null {
-  const { run, site, notBy } = step;
+  const { run, site, notBy, approvedBy = [] } = step;
   if (site !== undefined) {
     const verb = step.verb as SiteVerb;
     return mayUse(verb)
@@ -209,7 +209,7 @@ function buttonOf(step: StatusEntry["steps"][number], { steps }: StatusEntry): {
   }
   if (run === undefined) return mayResumeFleet() ? { text: RESUME_ALL, open: () => openFleetVerb("resume") } : null;
   const verb = step.verb as Verb;
-  if (!mayUse(verb) || (notBy !== undefined && notBy === me.value?.name)) return null;
+  if (!mayUse(verb) || [notBy, ...approvedBy].includes(me.value?.name ?? "")) return null;
   const hasOtherRuns = verb !== "revert" && steps.some((other) => other.run !== undefined && other.run.id !== run.id);
   return {
     text: hasOtherRuns ? `${VERB[verb]} ${run.rollout}` : VERB[verb],

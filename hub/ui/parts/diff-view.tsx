@@ -6,7 +6,7 @@ import { Loading } from "./states.tsx";
 
 /** Shows what a run changes at the sites that reported this hash. */
 export function DiffView({ rollout, run, hash }: { rollout: string; run: string; hash: string }) {
-  const { data: diff, refusal } = useHub<Diff>(`/api/v1/rollouts/${rollout}/runs/${run}/diffs/${hash}`, null);
+  const { data: diff, refusal } = useHub<Diff>(`/api/v1/rollouts/${rollout}/runs/${run}/diffs/${hash}`);
   if (refusal?.status === 404) {
     return <p class="quiet">Not available yet: the hub requests it from one of these sites. Open it again later.</p>;
   }
@@ -16,7 +16,9 @@ export function DiffView({ rollout, run, hash }: { rollout: string; run: string;
 
 type Counted<T> = Omit<T, "left"> & { left?: { count: number } | undefined };
 
-export function ObjectChanges({ diff }: { diff: Counted<Omit<Diff, "objects">> & { objects: Counted<DiffEntry>[] } }) {
+type Entry = Counted<DiffEntry> & { text?: string | undefined };
+
+export function ObjectChanges({ diff }: { diff: Counted<Omit<Diff, "objects">> & { objects: Entry[] } }) {
   return (
     <>
       <ul class="changes">
@@ -34,8 +36,8 @@ export function ObjectChanges({ diff }: { diff: Counted<Omit<Diff, "objects">> &
   );
 }
 
-function ObjectChange({ entry }: { entry: Counted<DiffEntry> }) {
-  const { object, action, fields = [], left, words, warnings = [] } = entry;
+function ObjectChange({ entry }: { entry: Entry }) {
+  const { object, action, fields = [], left, words, text: whole, warnings = [] } = entry;
   return (
     <>
       <span class={`change change-${action}`}>{action.replace("-", " ")}</span> <code>{object}</code>
@@ -46,6 +48,7 @@ function ObjectChange({ entry }: { entry: Counted<DiffEntry> }) {
           {to !== undefined && <ins title={to}>{shortenDigestsIn(to)}</ins>}
         </div>
       ))}
+      {whole !== undefined && <pre class="field">{whole}</pre>}
       {left !== undefined && <div class="field quiet">and {formatCount(left.count, "more field")}</div>}
       {warnings.map((text) => (
         <div key={text} class="field warning">

@@ -2,7 +2,7 @@ import type { EventView } from "../../../shared/api/fleet.ts";
 import { bundleHref } from "../../../shared/findings/status/links.ts";
 import type { EventKind } from "../../../shared/messages/event.ts";
 import { codeText } from "../../../shared/texts/code-text.ts";
-import { eventText, type IconName, STATE, type Tone } from "../../../shared/texts/labels.ts";
+import { eventKindText, eventText, type IconName, type Tone } from "../../../shared/texts/labels.ts";
 import { TimeAgo } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
 import { SiteLink } from "./site-link.tsx";
@@ -28,12 +28,6 @@ export const EVENT_STYLE: Readonly<Record<EventKind, readonly [Tone, IconName]>>
   crashed: ["bad", "bang"],
   disk: ["warn", "bang"],
 };
-
-/** People know *revert* as their command and *commit* from Git, so the page uses other words. */
-export function kindText(kind: EventKind): string {
-  if (kind === "committed") return "updated";
-  return kind === "reverting" || kind === "reverted" ? STATE[kind] : kind;
-}
 
 /** The first event of a rollback names the failed version, and the last one names the good one. */
 const DIRECTION: Readonly<Partial<Record<EventKind, string>>> = {
@@ -66,7 +60,7 @@ function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
       {!ofSite && <span class="event-site">{event.site === "" ? "hub" : <SiteLink id={event.site} />}</span>}
       <span class={`event-kind tone-${tone}`}>
         <Icon name={icon} />
-        {kindText(kind)}
+        {eventKindText(kind)}
       </span>
       <span class="event-what">
         {event.bundle !== null && (

@@ -1,5 +1,6 @@
 import type { SiteTable, SiteTableRow } from "../../../shared/api/pages.ts";
-import { type Refusal, useHub, useSettled } from "../state/hub-answer.ts";
+import type { Refusal } from "../state/ask-hub.ts";
+import { useHub, useSettled } from "../state/hub-answer.ts";
 import { hrefWith, queryValue, setQuery } from "../state/router.ts";
 
 const MAX_CHOICES = 8;
@@ -41,10 +42,7 @@ interface FoundSites {
 export function useFoundSites(typed: string, except?: string): FoundSites {
   const wanted = typed.trim().toLowerCase();
   const text = useSettled(wanted);
-  const { data, refusal } = useHub<SiteTable>(
-    text ? `/api/ui/sites?sort=site&find=${encodeURIComponent(text)}` : null,
-    null,
-  );
+  const { data, refusal } = useHub<SiteTable>(text ? `/api/ui/sites?sort=site&find=${encodeURIComponent(text)}` : null);
   const choices = data?.rows.filter(({ id }) => id !== except) ?? null;
   const exact = choices?.filter(({ id, name }) => id === text || name.toLowerCase() === text);
   const [chosen] = [exact, choices].find((some) => some?.length === 1) ?? [];

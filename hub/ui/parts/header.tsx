@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
 import { type ConnectionState, connection } from "../state/hub-stream.ts";
-import { me, signInHref, signOut } from "../state/person.ts";
+import { mayReadAudit, me, signInHref, signOut } from "../state/person.ts";
 import { path } from "../state/router.ts";
 import { Icon } from "./icon.tsx";
 
@@ -25,7 +26,7 @@ export function Header({ children }: { children: ComponentChildren }) {
         Skerry
       </a>
       <nav aria-label="Pages">
-        {PAGES.map(([name, title]) => (
+        {PAGES.filter(([name]) => name !== "audit" || mayReadAudit()).map(([name, title]) => (
           <a key={name} href={`/${name}`} aria-current={name === current ? "page" : undefined}>
             {title}
           </a>
@@ -40,6 +41,7 @@ export function Header({ children }: { children: ComponentChildren }) {
 
 function Account() {
   const person = me.value;
+  const [hasFailed, setHasFailed] = useState(false);
   if (person === null)
     return (
       <a class="verb small" href={signInHref()}>
@@ -49,9 +51,14 @@ function Account() {
   return (
     <span class="account">
       {person.name ?? "shared token"}
-      <button type="button" class="verb small" onClick={() => void signOut()}>
+      <button type="button" class="verb small" onClick={() => void signOut().then((isDone) => setHasFailed(!isDone))}>
         Sign out
       </button>
+      {hasFailed && (
+        <span class="problem" role="alert">
+          The hub does not answer, so you are still signed in. Try again.
+        </span>
+      )}
     </span>
   );
 }

@@ -54,7 +54,7 @@ export function KnownForm({ trouble: { isKnown, ...selected }, close }: { troubl
     ...(selector && { find: selector }),
     ...(offline && { offline }),
   });
-  const { data } = useHub<SiteTable>(sites === undefined ? `/api/ui/sites?${query}` : null, null);
+  const { data } = useHub<SiteTable>(sites === undefined ? `/api/ui/sites?${query}` : null);
   const where =
     sites?.map(siteName).join(", ") ??
     `all ${data === null ? "sites" : formatCount(data.total, "site")}${selector ? ` with ${selector}` : ""} that ${offline ? "have been offline for as long as these" : "have it now"}`;

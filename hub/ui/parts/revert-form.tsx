@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import type { BundleDetails, BundleVersionView } from "../../../shared/api/bundle.ts";
 import type { BundleRevertView } from "../../../shared/api/bundle-revert.ts";
 import {
   choiceText,
@@ -17,14 +18,26 @@ export interface RevertRequest {
   to?: string | undefined;
 }
 
+const MAX_CHOICES = 20;
+
+/** People can go back to a version that has completed, and that no rollout has reverted. */
+export function isRevertTarget({ rollouts = [], removes }: BundleVersionView): boolean {
+  const has = (...states: string[]): boolean => rollouts.some(({ state }) => states.includes(state));
+  return removes === undefined && has("stable", "outdated") && !has("reverted");
+}
+
 /** This form does the same as `skerry revert`. */
 export function RevertForm({ revertOf: bundle, to: suggested, close }: RevertRequest & { close(): void }) {
   const path = `/api/v1/bundles/${bundle}/revert`;
   const [to, setTo] = useState(suggested);
   const [done, setDone] = useState<BundleRevertView | null>();
-  const usual = useHub<BundleRevertView>(path, null);
-  const chosen = useHub<BundleRevertView>(to === undefined ? null : `${path}?to=${encodeURIComponent(to)}`, null);
+  const usual = useHub<BundleRevertView>(path, { isLive: true });
+  const chosen = useHub<BundleRevertView>(to === undefined ? null : `${path}?to=${encodeURIComponent(to)}`, {
+    isLive: true,
+  });
   const { data, refusal } = to === undefined ? usual : chosen;
+  const details = useHub<BundleDetails>(`/api/v1/bundles/${bundle}?last=${MAX_CHOICES}`, { isLive: true }).data;
+  const earlier = details?.versions.filter(isRevertTarget) ?? [];
   const title = `Revert ${bundle}`;
   if (done !== undefined) return <Result {...{ title, close }} text={<Outcome view={done} />} />;
   const request = () => ({ path, body: { ...(data?.to && { to: data.to }) } });
@@ -33,7 +46,7 @@ export function RevertForm({ revertOf: bundle, to: suggested, close }: RevertReq
       {...{ title, close, request }}
       verb="revert"
       submitLabel="Revert"
-      isLoading={data === null || data.runs.length === 0}
+      isLoading={data === null || refusal !== null || data.runs.length === 0}
       onSent={(answer) => setDone(answer as BundleRevertView | null)}
     >
       {usual.data?.choices && <p>The rollouts have different versions. Choose the version to revert to:</p>}
@@ -43,9 +56,21 @@ export function RevertForm({ revertOf: bundle, to: suggested, close }: RevertReq
           {choiceText(choice)}
         </label>
       ))}
+      {earlier.length > 1 && (
+        <label>
+          Revert to
+          <select value={to ?? data?.to ?? ""} onChange={({ currentTarget }) => setTo(currentTarget.value)}>
+            {earlier.map(({ version, published }) => (
+              <option key={version} value={version ?? ""}>
+                {[version, published?.change?.subject].filter(Boolean).join(": ")}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
       {refusal !== null && <p class="problem">The hub cannot show the effect: {refusal.detail}</p>}
       {refusal === null && data === null && <p class="quiet">Counting the sites…</p>}
-      {data !== null && data.choices === undefined && <Preview view={data} />}
+      {refusal === null && data !== null && data.choices === undefined && <Preview view={data} />}
     </VerbForm>
   );
 }

@@ -1,9 +1,10 @@
 import type { ComponentChildren } from "preact";
 import { incompleteText } from "../../../shared/texts/time-text.ts";
-import type { Refusal } from "../state/hub-answer.ts";
+import type { Refusal } from "../state/ask-hub.ts";
 import { signInHref } from "../state/person.ts";
 import { hubNow } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
+import { Prose } from "./summary.tsx";
 
 /** Shows grey bars as a placeholder while content is loading. */
 export function Loading({ what }: { what: string }) {
@@ -35,7 +36,7 @@ export function Refused({ refusal: { status, detail, fix } }: { refusal: Refusal
   if (status === 401) return <SignedOut />;
   return (
     <Notice title={status === 404 ? "Not found" : status === 403 ? "Not allowed" : "No answer"}>
-      {detail}
+      <Prose text={detail} />
       {fix !== undefined && <span class="fix">{fix}</span>}
     </Notice>
   );

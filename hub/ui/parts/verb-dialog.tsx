@@ -4,6 +4,7 @@ import type { FreezeView, RevertView, RunView, UnfinishedRun } from "../../../sh
 import type { FleetVerbPreview, RunPage, SitesBehind } from "../../../shared/api/pages.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
+import { WAVE_VERBS } from "../../../shared/run-verbs.ts";
 import { freezesEndedByResume, freezeText, unfinishedTexts } from "../../../shared/texts/freeze-text.ts";
 import { formatCount, runVersion, SITE_VERB, VERB } from "../../../shared/texts/labels.ts";
 import { bringsVersion } from "../../../shared/texts/revert-advice.ts";
@@ -15,7 +16,9 @@ import {
   takeoversToApprove,
   verbEffect,
 } from "../../../shared/texts/verb-effect.ts";
-import { type Answer, askHub, type Refusal, useHub } from "../state/hub-answer.ts";
+import type { Answer, Refusal } from "../state/ask-hub.ts";
+import { askHub } from "../state/ask-hub.ts";
+import { useHub } from "../state/hub-answer.ts";
 import { fleetStatus } from "../state/hub-stream.ts";
 import { signInHref } from "../state/person.ts";
 import { path } from "../state/router.ts";
@@ -26,9 +29,10 @@ import { hubNow } from "./clock.tsx";
 import type { Trouble } from "./known-form.tsx";
 import { KnownForm } from "./known-form.tsx";
 import { RevertForm, type RevertRequest } from "./revert-form.tsx";
+import { randomId } from "./send-verb.ts";
 import { SiteLink } from "./site-link.tsx";
 import { Prose } from "./summary.tsx";
-import { clearResult, Result, VerbForm } from "./verb-form.tsx";
+import { Result, VerbForm } from "./verb-form.tsx";
 
 type RepairRequest =
   | { site: string; repair: "restart"; workload: string; namespace: string }
@@ -47,11 +51,10 @@ type VerbRequest =
   | { fleetVerb: FleetVerb; preview: FleetVerbPreview }
   | { freeze: FreezeView | null };
 
-const openedVerb = signal<VerbRequest | null>(null);
-/** This is null while the preview is loading. */
-const revertPreview = signal<Answer<RevertView> | null>(null);
+/** Each opening has its own id, and so its own form, state and request. */
+const opened = signal<{ request: VerbRequest; id: string } | null>(null);
 
-export function openRevert({ bundle, revertsTo }: RunView): void {
+export function openRevert({ bundle, revertsTo }: Pick<RunView, "bundle" | "revertsTo">): void {
   open({ revertOf: bundle, to: revertsTo });
 }
 
@@ -60,8 +63,6 @@ export function openRunVerb(page: RunPage, verb: Verb): void {
   const { run, file, isNewest } = page;
   if (verb === "revert" && bringsVersion(run) && (isNewest || file?.version === run.version)) return openRevert(run);
   open({ ...page, verb });
-  revertPreview.value = null;
-  if (verb === "revert") void loadRevertPreview(page.run);
 }
 
 /** A card only names its run, so the run is loaded first. */
@@ -107,24 +108,16 @@ export function openFreeze(freeze: FreezeView | null): void {
 }
 
 function open(request: VerbRequest): void {
-  clearResult();
-  openedVerb.value = request;
+  opened.value = { request, id: randomId() };
 }
 
 function close(): void {
-  openedVerb.value = null;
+  opened.value = null;
 }
 
-async function loadRevertPreview({ rollout, id }: RunView): Promise<void> {
-  const preview = await askHub<RevertView>(`/api/v1/rollouts/${rollout}/runs/${id}/return`);
-  const current = openedVerb.value;
-  if (current !== null && "run" in current && current.run.id === id) revertPreview.value = preview;
-}
-
-function RevertPreview({ run }: { run: RunView }) {
-  const preview = revertPreview.value;
-  if (preview === null) return <p class="quiet">Counting the sites…</p>;
-  if (preview.data === null) return <p class="problem">The hub cannot show the effect: {preview.refusal?.detail}</p>;
+function RevertPreview({ run, preview }: { run: RunView; preview: Answer<RevertView> }) {
+  if (preview.refusal !== null) return <p class="problem">The hub cannot show the effect: {preview.refusal.detail}</p>;
+  if (preview.data === null) return <p class="quiet">Counting the sites…</p>;
   const { left, jobs } = preview.data;
   return (
     <>
@@ -150,7 +143,7 @@ function RevertPreview({ run }: { run: RunView }) {
             <ul class="left">
               {left.map(({ site, why }) => (
                 <li key={site}>
-                  <SiteLink id={site} /> {why}
+                  <SiteLink id={site} /> <Prose text={why} />
                 </li>
               ))}
             </ul>
@@ -168,7 +161,7 @@ function RevertPreview({ run }: { run: RunView }) {
 
 export function VerbDialog() {
   const dialog = useRef<HTMLDialogElement>(null);
-  const current = openedVerb.value;
+  const current = opened.value;
   useEffect(() => {
     if (current !== null) dialog.current?.showModal();
     else dialog.current?.close();
@@ -177,18 +170,19 @@ export function VerbDialog() {
   useLayoutEffect(close, [path.value.join("/")]);
   return (
     <dialog ref={dialog} aria-labelledby="verb-title" onCancel={close}>
-      {current !== null && <Form request={current} />}
+      {current !== null && <Form key={current.id} {...current} />}
     </dialog>
   );
 }
 
-function Form({ request }: { request: VerbRequest }) {
+function Form({ request, id }: { request: VerbRequest; id: string }) {
   if ("refusal" in request) {
     const { status, detail } = request.refusal;
-    const text = status === 401 ? <a href={signInHref()}>Your sign-in has expired. Sign in again.</a> : detail;
+    const text =
+      status === 401 ? <a href={signInHref()}>Your sign-in has expired. Sign in again.</a> : <Prose text={detail} />;
     return <Result title="Nothing was changed" {...{ text, close }} />;
   }
-  if ("run" in request) return <RunForm {...request} />;
+  if ("run" in request) return <RunForm {...request} id={id} />;
   if ("revertOf" in request) return <RevertForm {...request} close={close} />;
   if ("trouble" in request) return <KnownForm {...request} close={close} />;
   if ("recordsOf" in request) return <RecordsForm {...request} />;
@@ -200,27 +194,37 @@ function Form({ request }: { request: VerbRequest }) {
   return "sites" in request ? <SiteForm {...request} /> : <FleetForm {...request} />;
 }
 
-function RunForm({ run, verb, resumed, file: rollout }: Extract<VerbRequest, { verb: Verb }>) {
+function RunForm({
+  run,
+  verb,
+  resumed,
+  notDone,
+  id,
+  file: rollout,
+}: Extract<VerbRequest, { verb: Verb }> & { id: string }) {
+  const path = `/api/v1/rollouts/${run.rollout}/runs/${run.id}`;
+  const preview = useHub<RevertView>(verb === "revert" ? `${path}/return` : null, { isLive: true });
   const title = VERB[verb];
   const file = verb === "start" ? rollout : undefined;
   const version = file?.version ?? runVersion(run);
-  const wave = verb === "approve" && takeoversToApprove(run).length > 0 ? null : run.wave;
+  // The hub refuses these verbs if another wave has opened in the meantime.
+  const isForWave = WAVE_VERBS.has(verb) && !(verb === "approve" && takeoversToApprove(run).length > 0);
+  const wave = isForWave ? run.wave : null;
   const request = (field: (name: string) => string) => ({
-    path: `/api/v1/rollouts/${run.rollout}/runs/${run.id}/${verb}`,
-    // The hub refuses the verb if another wave has opened in the meantime.
-    body: { ...(wave !== null && { wave }), ...(verb === "skip" && { site: field("site") }) },
+    path: `${path}/${verb}`,
+    body: { id, ...(wave !== null && { wave }), ...(verb === "skip" && { site: field("site") }) },
   });
   return (
     <VerbForm
       {...{ verb, close, request }}
-      isLoading={verb === "revert" && revertPreview.value === null}
+      isLoading={verb === "revert" && (preview.data === null || preview.refusal !== null)}
       submitLabel={title}
       title={`${title} ${run.bundle} ${version}`}
     >
       <p>
         <Prose text={verbEffect(run, verb)} />
       </p>
-      {verb === "revert" && <RevertPreview run={run} />}
+      {verb === "revert" && <RevertPreview run={run} preview={preview} />}
       {verb === "resume" && <WaitingSites {...resumed} />}
       {file?.isStopped === true && (
         <>
@@ -237,7 +241,12 @@ function RunForm({ run, verb, resumed, file: rollout }: Extract<VerbRequest, { v
       {verb === "skip" && (
         <label>
           Site
-          <input name="site" required maxLength={63} autocomplete="off" />
+          <input name="site" required maxLength={63} autocomplete="off" list="sites-not-done" />
+          <datalist id="sites-not-done">
+            {notDone.rows.map(({ site }) => (
+              <option key={site} value={site} label={siteName(site)} />
+            ))}
+          </datalist>
         </label>
       )}
     </VerbForm>
@@ -276,13 +285,12 @@ function WaitingSites({ groups, count }: SitesBehind) {
 
 function SiteForm({ sites, siteVerb }: Extract<VerbRequest, { siteVerb: SiteVerb }>) {
   const [{ title, effect }, isOneOfMany] = [SITE_VERB[siteVerb], sites.length > 1];
-  const [first = "", ...also] = sites.map((site) => `/api/v1/sites/${site}/${siteVerb}`);
-  const request = () => ({ path: first, body: {}, also });
+  const request = () => ({ path: sites.map((site) => `/api/v1/sites/${site}/${siteVerb}`), body: {} });
   const names = sites.map(siteName).join(", ");
   return (
     <VerbForm
       {...{ close, request }}
-      showsResult={!isOneOfMany}
+      showsResult
       submitLabel={title}
       verb="site"
       title={`${title} ${isOneOfMany ? formatCount(sites.length, "site") : names}`}
@@ -343,7 +351,14 @@ function RepairForm({ site, repair, ...target }: RepairRequest) {
       {repair === "suspend" && (
         <label>
           For how long, such as 30m or 2h
-          <input name="for" required defaultValue="1h" autocomplete="off" />
+          <input
+            name="for"
+            required
+            pattern="(\d+[dhms])+"
+            title="Write a time such as 30m or 2h."
+            defaultValue="1h"
+            autocomplete="off"
+          />
         </label>
       )}
     </VerbForm>
@@ -377,7 +392,7 @@ function FreezeForm() {
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
   const instant = (local: string): string => formatTimestamp(Date.parse(local));
   const [from, setFrom] = useState("");
-  const { data } = useHub<UnfinishedRun[]>(`/api/ui/unfinished?at=${Date.parse(from) ? instant(from) : ""}`, null);
+  const { data } = useHub<UnfinishedRun[]>(`/api/ui/unfinished?at=${Date.parse(from) ? instant(from) : ""}`);
   const request = (field: (name: string) => string) => ({
     path: "/api/v1/fleet/pause",
     body: { ...(field("from") !== "" && { from: instant(field("from")) }), until: instant(field("until")) },

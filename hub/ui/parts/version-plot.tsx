@@ -55,19 +55,29 @@ export function VersionPlot({ bundle, since = "" }: { bundle: BundleDetails; sin
   );
 }
 
-/** Keeps as many versions as there are colours, and extends their last counts to the present. */
+/**
+ * Keeps as many versions as there are colours, and extends their last counts to the present. The
+ * versions that sites run now come before the newest ones, and the others are shown as one.
+ */
 function lastVersions(bundle: BundleDetails, since: string, now: string): PlottedHistory {
   const { times, versions } = bundle.history;
   const first = Math.max(
     0,
     times.findLastIndex((time) => time <= since),
   );
+  const all = versions.map((version) => ({
+    ...version,
+    sites: [...version.sites.slice(first), version.sites.at(-1) ?? 0],
+  }));
+  const ranked = all.toReversed().toSorted((a, b) => (b.sites.at(-1) ?? 0) - (a.sites.at(-1) ?? 0));
+  const named = new Set(ranked.slice(0, VERSION_COLOURS));
+  const others = all.filter((version) => !named.has(version) && version.sites.some((count) => count > 0));
+  const sums = others[0]?.sites.map((_, index) => others.reduce((sum, { sites }) => sum + (sites[index] ?? 0), 0));
   return {
     times: [...times.slice(first).map((time) => (time < since ? since : time)), now],
-    versions: versions.slice(-VERSION_COLOURS).map((version) => ({
-      ...version,
-      colour: colourOf(bundle, version.digest),
-      sites: [...version.sites.slice(first), version.sites.at(-1) ?? 0],
-    })),
+    versions: [
+      ...(sums === undefined ? [] : [{ version: "others", digest: "", sites: sums, colour: "unknown" as const }]),
+      ...all.filter((each) => named.has(each)).map((each) => ({ ...each, colour: colourOf(bundle, each.digest) })),
+    ],
   };
 }

@@ -1,8 +1,11 @@
 import type { RunView } from "../../../shared/api/fleet.ts";
 import type { RunChanges } from "../../../shared/api/rollout.ts";
+import { bundleHref } from "../../../shared/findings/status/links.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { ObjectChanges } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
+import { Loading } from "../parts/states.tsx";
+import type { Answer } from "../state/ask-hub.ts";
 import { useHub } from "../state/hub-answer.ts";
 
 /** A longer list of changes starts collapsed, because it would push the waves off the screen. */
@@ -11,20 +14,38 @@ const MAX_IMAGES = 6;
 
 /** Shows what has changed in the signed content. The dry run shows the effect at each site. */
 export function Changes({ run }: { run: RunView }) {
-  const { data, refusal } = useHub<RunChanges>(`/api/v1/rollouts/${run.rollout}/runs/${run.id}/changes`, run.phase);
+  const { data, refusal } = useHub<RunChanges>(`/api/v1/rollouts/${run.rollout}/runs/${run.id}/changes`, {
+    changed: run.phase,
+  });
   if (data === null && refusal === null) return null;
   return (
     <section aria-labelledby="changes">
-      <h2 id="changes">{data?.from == null ? "What the version has" : `Changes since ${data.from}`}</h2>
-      <div class="version-changes panel padded">
-        {data === null ? <p class="problem">{refusal?.detail}</p> : <Details {...data} />}
+      <div class="section-head">
+        <h2 id="changes">{data?.from == null ? "What the version has" : `Changes since ${data.from}`}</h2>
+        {data?.from != null && (
+          <a href={`${bundleHref(run.bundle)}?${new URLSearchParams({ base: data.from, with: run.version })}#compare`}>
+            Compare with another version
+          </a>
+        )}
       </div>
+      <VersionChanges data={data} refusal={refusal} />
     </section>
   );
 }
 
+export function VersionChanges({ data, refusal }: Answer<RunChanges>) {
+  return (
+    <div class="version-changes panel padded">
+      {refusal !== null && <p class="problem">{refusal.detail}</p>}
+      {data === null ? refusal === null && <Loading what="the changes" /> : <Details {...data} />}
+    </div>
+  );
+}
+
 function Details({ from, images, content, missing }: RunChanges) {
-  const lines = content?.objects.reduce((sum, { fields }) => sum + 1 + fields.length, 0) ?? 0;
+  const lines =
+    content?.objects.reduce((sum, { fields, text }) => sum + 1 + fields.length + (text?.split("\n").length ?? 0), 0) ??
+    0;
   const hasImages = images.added.length + images.removed.length > 0;
   return (
     <>

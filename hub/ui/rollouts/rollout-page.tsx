@@ -24,7 +24,7 @@ import { Headline, Prose } from "../parts/summary.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { cards } from "../state/cards.ts";
 import { useHub } from "../state/hub-answer.ts";
-import { fleetStatus, hubMessages, selection } from "../state/hub-stream.ts";
+import { fleetStatus, selection } from "../state/hub-stream.ts";
 import { Changes } from "./changes.tsx";
 import { Preview } from "./preview.tsx";
 import { RunButtons } from "./run-buttons.tsx";
@@ -38,7 +38,6 @@ type Props = { name: string; id: string | undefined } & NonNullable<PageView["ro
 export function RolloutPage({ name, id, file, run }: Props) {
   const archived = useHub<RunPage>(
     run === null && id !== undefined ? `/api/ui/rollouts/${name}/runs/${id}?${selection.value}` : null,
-    null,
   );
   const page = run ?? archived.data;
   if (page !== null) return <Run page={page} />;
@@ -63,22 +62,21 @@ function Run({ page }: { page: RunPage }) {
   const ownCards = cards.value
     .filter((card) => isNewest && isAbout(card, run))
     .map((card) => ({ ...card, explains: card.explains.filter((explained) => explained.run !== run.id) }));
-  const bundle = useHub<BundleDetails>(
-    `/api/v1/bundles/${run.bundle}${isNewest ? "?last=20" : ""}`,
-    hubMessages.value,
-  ).data;
+  const bundle = useHub<BundleDetails>(`/api/v1/bundles/${run.bundle}${isNewest ? "?last=20" : ""}`, {
+    isLive: true,
+  }).data;
   const published = bundle?.versions.find((version) => version.published?.digest === run.digest)?.published;
   return (
     <>
       <PageTitle
-        title={`${run.bundle} ${runVersion(run)}`}
+        title={`${run.bundle} ${run.recordsOnly ? run.version : runVersion(run)}`}
         above={
           <>
             <a href="/applications">Applications</a> / <a href={bundleHref(run.bundle)}>{run.bundle}</a> / {run.id}
           </>
         }
       >
-        <Badge sign={phaseLabel(run)} detail={stepText(run)} />
+        <Badge sign={phaseLabel(run)} detail={run.recordsOnly ? "new site records" : stepText(run)} />
         <Commit published={published} />
       </PageTitle>
       {isNewest && row !== undefined && row.stages.flat().length > 1 && (
@@ -167,7 +165,7 @@ function LeftOut({ run: { left }, leftOut }: RunPage) {
       <ul class="left">
         {left.map(({ site, why }) => (
           <li key={site}>
-            <SiteLink id={site} /> {why}
+            <SiteLink id={site} /> <Prose text={why} />
           </li>
         ))}
         {leftOut > left.length && <li>and {formatCount(leftOut - left.length, "more site")}</li>}
@@ -202,10 +200,9 @@ function Details({ run, file, isNewest, keys }: RunPage & { keys: readonly strin
 /** Shows how many sites ran each version, and the other runs of the rollout. */
 function History({ run, bundle }: { run: RunView; bundle: BundleDetails | null }) {
   // The list leaves out this run, and one further run shows that there are more.
-  const rollout = useHub<RolloutDetails>(
-    `/api/v1/rollouts/${run.rollout}?last=${shownRuns() + 2}`,
-    `${run.id} ${run.phase}`,
-  ).data;
+  const rollout = useHub<RolloutDetails>(`/api/v1/rollouts/${run.rollout}?last=${shownRuns() + 2}`, {
+    changed: `${run.id} ${run.phase}`,
+  }).data;
   const others = (rollout?.runs ?? []).filter(({ id }) => id !== run.id);
   return (
     <>

@@ -23,7 +23,8 @@ export function RunTable({ rollout, runs }: { rollout: string; runs: RolloutDeta
         {runs.slice(0, maxRows).map(({ id, phase, result, startedAt, startedBy, reason, words, ...run }) => (
           <tr key={id}>
             <th scope="row">
-              <a href={runHref({ rollout, id })}>{runVersion(run)}</a>
+              <a href={runHref({ rollout, id })}>{run.recordsOnly ? run.version : runVersion(run)}</a>
+              {run.recordsOnly && <span class="detail">new site records</span>}
             </th>
             <td>
               <Badge sign={resultLabel({ phase, result })} />

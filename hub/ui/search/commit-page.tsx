@@ -1,18 +1,18 @@
 import type { CommitList, CommitView } from "../../../shared/api/commits.ts";
-import { rolloutHref, runHref } from "../../../shared/findings/status/links.ts";
+import { rolloutHref, runHref, sitesHref } from "../../../shared/findings/status/links.ts";
 import { commitSentence, commitStageText } from "../../../shared/texts/commit-text.ts";
 import type { Label } from "../../../shared/texts/labels.ts";
 import { Bar } from "../parts/bar.tsx";
 import { ListTable } from "../parts/list-table.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
+import { SiteChips } from "../parts/site-link.tsx";
 import { Loading, Notice, Refused } from "../parts/states.tsx";
 import { Headline } from "../parts/summary.tsx";
 import { useHub } from "../state/hub-answer.ts";
-import { hubMessages } from "../state/hub-stream.ts";
 
 /** Says how far a commit has come, and when it can be everywhere. */
 export function CommitPage({ id }: { id: string }) {
-  const { data, refusal } = useHub<CommitList>(`/api/v1/commits?search=${encodeURIComponent(id)}`, hubMessages.value);
+  const { data, refusal } = useHub<CommitList>(`/api/v1/commits?search=${encodeURIComponent(id)}`, { isLive: true });
   const [commit] = data?.commits ?? [];
   const now = Date.parse(data?.now ?? "");
   return (
@@ -31,7 +31,7 @@ export function CommitPage({ id }: { id: string }) {
       )}
       {commit && <Headline sign={{ text: commitSentence(commit, now), ...signOf(commit) }} />}
       {commit && commit.stages.length > 0 && (
-        <ListTable columns={["Rollout", "Progress", "State"]}>
+        <ListTable columns={["Rollout", "Progress", "State", "Reached"]}>
           {commit.stages.map((stage) => (
             <tr key={stage.rollout}>
               <th scope="row">
@@ -49,6 +49,13 @@ export function CommitPage({ id }: { id: string }) {
                 />
               </td>
               <td>{commitStageText(stage, now)}</td>
+              <td>
+                <SiteChips
+                  first={stage.first ?? []}
+                  count={stage.sites}
+                  href={sitesHref({ find: `commit:${commit.id.slice(0, 10)}/${stage.rollout}` })}
+                />
+              </td>
             </tr>
           ))}
         </ListTable>

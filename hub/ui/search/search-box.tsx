@@ -11,7 +11,7 @@ export function SearchBox() {
   const [chosen, setChosen] = useState(0);
   const [hasEntered, setHasEntered] = useState(false);
   const found = useSearchResults(hasFocus ? text.trim() : "");
-  const results = found ?? [];
+  const results = found?.results ?? [];
   const active = Math.min(chosen, results.length - 1);
   useEffect(() => {
     const focusOnSlash = (event: KeyboardEvent): void => {
@@ -32,7 +32,7 @@ export function SearchBox() {
   useEffect(() => {
     if (!hasEntered || found === null) return;
     setHasEntered(false);
-    if (found.length > 0) leave(found[active]?.href);
+    if (results.length > 0) leave(results[active]?.href);
   });
   const onKeyDown = (event: KeyboardEvent): void => {
     const move = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -86,11 +86,16 @@ export function SearchBox() {
             {state !== undefined && <Badge sign={state} />}
           </li>
         ))}
+        {found?.failure !== undefined && results.length > 0 && (
+          <li role="option" aria-selected={false} aria-disabled>
+            {found.failure} Some results are missing.
+          </li>
+        )}
       </ul>
       <div role="status">
         {hasFocus && text.trim() !== "" && results.length === 0 && (
           <p class="search-results search-nothing">
-            {found === null ? "Searching…" : "No site, bundle, rollout or commit matches."}
+            {found === null ? "Searching…" : (found.failure ?? "No site, bundle, rollout or commit matches.")}
           </p>
         )}
       </div>

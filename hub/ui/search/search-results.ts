@@ -26,13 +26,13 @@ const MIN_COMMIT_LETTERS = 3;
  * Returns null until the hub has answered all questions, so that no result moves under the cursor.
  * A result whose name is exactly the text comes first, so that Enter opens it.
  */
-export function useSearchResults(typed: string): SearchResult[] | null {
+export function useSearchResults(typed: string): { results: SearchResult[]; failure: string | undefined } | null {
   const text = useSettled(typed);
   const query = encodeURIComponent(text);
   const seeksCommits = text.length >= MIN_COMMIT_LETTERS;
-  const sites = useHub<SiteTable>(text === "" ? null : `/api/ui/sites?sort=site&find=${query}`, null);
-  const bundles = useHub<BundleList>(text === "" ? null : "/api/v1/bundles", null);
-  const commits = useHub<CommitList>(seeksCommits ? `/api/v1/commits?search=${query}` : null, null);
+  const sites = useHub<SiteTable>(text === "" ? null : `/api/ui/sites?sort=site&find=${query}`);
+  const bundles = useHub<BundleList>(text === "" ? null : "/api/v1/bundles");
+  const commits = useHub<CommitList>(seeksCommits ? `/api/v1/commits?search=${query}` : null);
   const answers = [sites, bundles, ...(seeksCommits ? [commits] : [])];
   if (text !== typed || answers.some(({ data, refusal }) => (data ?? refusal) === null)) return null;
 
@@ -48,13 +48,14 @@ export function useSearchResults(typed: string): SearchResult[] | null {
     name: `List the ${formatCount(total, "site")} that match`,
     href: sitesHref({ find: text }),
   };
-  return exactFirst([
+  const results = exactFirst([
     ...best(fleetStatus.value?.bundles.flatMap(({ stages }) => stages.flat().map(rolloutResult)).filter(isNamed)),
     ...best(bundles.data?.bundles.map(bundleResult).filter(isNamed)),
     ...best(commits.data?.commits.map(commitResult)),
     ...(total > 1 ? [all] : []),
     ...best(rows.map(siteResult).filter((result) => total <= MAX_OF_A_KIND || isNamed(result))),
   ]);
+  return { results, failure: answers.find(({ refusal }) => refusal !== null)?.refusal?.detail };
 }
 
 function rolloutResult(stage: Stage): SearchResult {

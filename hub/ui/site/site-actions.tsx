@@ -3,10 +3,11 @@ import type { ActionAnswer } from "../../../shared/api/actions.ts";
 import type { ActionView } from "../../../shared/api/site.ts";
 import { plainText } from "../../../shared/plain-text.ts";
 import { TimeAgo } from "../parts/clock.tsx";
+import { postAsPerson, randomId } from "../parts/send-verb.ts";
 import { Loading, Refused } from "../parts/states.tsx";
 import { openOperation } from "../parts/verb-dialog.tsx";
-import { postAsPerson } from "../parts/verb-form.tsx";
-import { type Answer, askHub } from "../state/hub-answer.ts";
+import type { Answer } from "../state/ask-hub.ts";
+import { askHub } from "../state/ask-hub.ts";
 
 const PAUSE_MS = 2_000;
 
@@ -40,7 +41,7 @@ export function SiteAction({ site, bundle, action, canRun }: Props) {
     };
   }, [followed, site, bundle, name]);
   const open = (): void => {
-    const id = Array.from(crypto.getRandomValues(new Uint32Array(2)), (part) => part.toString(36)).join("");
+    const id = randomId();
     openOperation({ site, bundle, action, id, onStarted: (data) => setFollowed({ id, data, refusal: null }) });
   };
   const showLast = (): void => setFollowed({ id: undefined, data: null, refusal: null });

@@ -35,6 +35,8 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
   const { bundle: name, digest, values, record, state, since, objects, images, wanted, crashes } = bundle;
   const isSame = wanted !== null && wanted.digest === digest;
   const allowsLogs = (of = "") => details?.withoutLogs?.includes(of) !== true;
+  const allowsRepair = (repair: "restart" | "suspend") =>
+    !isMoving(bundle) && details !== null && details.withoutRepairs?.includes(repair) !== true;
   const crash = recentCrash(crashes);
   const isUnwell = crash !== undefined || hasWantedFailed(bundle) || (objects?.healthy ?? 0) < (objects?.total ?? 0);
   const isExplained = view.findings?.some(
@@ -122,7 +124,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
           site={site}
           bundle={name}
           isSuspended={suspensionsOf(view, name).length > 0}
-          canSuspend={!isMoving(bundle)}
+          canSuspend={allowsRepair("suspend")}
           revertsTo={details?.revertsTo}
         />
       )}
@@ -147,7 +149,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
           changed={JSON.stringify([digest, state, objects])}
           isOpenAtFirst={view.connection === "online" && (isUnwell || objects.drifted > 0)}
           hasLogs={allowsLogs(digest ?? "")}
-          canRestart={!isMoving(bundle)}
+          canRestart={allowsRepair("restart")}
           crash={crash}
         />
       )}

@@ -12,7 +12,7 @@ export function SiteComparison({ site }: { site: SiteDetails }) {
   const typed = queryValue("with")?.trim() ?? "";
   // People mostly compare a broken site with one that works, so those are offered first.
   const { choices, chosen, refusal: ofSearch } = useFoundSites(typed || "healthy", site.id);
-  const { data: other, refusal } = useHub<SiteDetails>(chosen ? `/api/v1/sites/${chosen.id}` : null, site);
+  const { data: other, refusal } = useHub<SiteDetails>(chosen ? `/api/v1/sites/${chosen.id}` : null, { changed: site });
   const problem = ofSearch ?? refusal;
   return (
     <section aria-label="Comparison">

@@ -13,7 +13,7 @@ import { queryValue, setQuery } from "../state/router.ts";
 export function SiteDay({ id }: { id: string }) {
   const day = queryValue("day") ?? "";
   const period = dayParameters(day);
-  const { data, refusal } = useHub<SitePast>(period && `/api/v1/sites/${id}/past?${period}`, null);
+  const { data, refusal } = useHub<SitePast>(period && `/api/v1/sites/${id}/past?${period}`);
   return (
     <section aria-label="One day">
       <div class="tools">

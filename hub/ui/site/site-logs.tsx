@@ -4,7 +4,8 @@ import { describeLog } from "../../../shared/messages/site-logs.ts";
 import { plainText } from "../../../shared/plain-text.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { Loading, Refused } from "../parts/states.tsx";
-import { type Answer, askHub } from "../state/hub-answer.ts";
+import type { Answer } from "../state/ask-hub.ts";
+import { askHub } from "../state/ask-hub.ts";
 
 interface Props {
   site: string;

@@ -1,12 +1,13 @@
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Crash } from "../../../shared/api/crashes.ts";
 import type { SiteObjectList } from "../../../shared/api/site.ts";
 import { crashingLabel } from "../../../shared/texts/crash-text.ts";
 import { formatCount, type Label, podText } from "../../../shared/texts/labels.ts";
-import { TimeAgo } from "../parts/clock.tsx";
+import { hubNow, TimeAgo } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
-import { useHub } from "../state/hub-answer.ts";
+import { actionsDone, useHub } from "../state/hub-answer.ts";
 import { SiteLogs } from "./site-logs.tsx";
 import { RestartButton } from "./site-repair.tsx";
 
@@ -20,11 +21,14 @@ const HEALTH: Readonly<Record<KubeObject["health"], Label>> = {
   failed: { text: "failed", icon: "cross", tone: "bad" },
 };
 
+/** The hub reuses the answer of a site for ten seconds. */
+const ASK_AGAIN_MS = 12_000;
+
 interface TreeProps {
   site: string;
   bundle: string;
   /** The tree is loaded again whenever this value changes. */
-  changed: unknown;
+  changed: string;
   hasLogs: boolean;
   canRestart: boolean;
   /** This is the running version's last crash, if it is less than a day old. */
@@ -43,9 +47,18 @@ export function SiteObjects({ isOpenAtFirst, ...tree }: TreeProps & { isOpenAtFi
 }
 
 function Tree({ site, bundle: name, changed, ...row }: TreeProps) {
-  const { data, refusal } = useHub<SiteObjectList>(`/api/v1/sites/${site}/objects`, changed);
-  if (data === null)
-    return refusal === null ? <Loading what="the objects: the hub asks the site" /> : <Refused refusal={refusal} />;
+  const [round, setRound] = useState(0);
+  const { data, refusal } = useHub<SiteObjectList>(`/api/v1/sites/${site}/objects`, { changed: `${changed} ${round}` });
+  // The hub's answer may be from before the change, and reports say nothing about single Pods.
+  const changedAt = useMemo(hubNow, [changed, actionsDone.value]);
+  const isInFlux = data !== null && data.at !== null && (Date.parse(data.at) < changedAt || hasTrouble(data, name));
+  useEffect(() => {
+    if (!isInFlux) return;
+    const timer = setInterval(() => document.hidden || setRound((last) => last + 1), ASK_AGAIN_MS);
+    return () => clearInterval(timer);
+  }, [isInFlux]);
+  if (refusal !== null) return <Refused refusal={refusal} />;
+  if (data === null) return <Loading what="the objects: the hub asks the site" />;
   const bundle = data.bundles.find((other) => other.bundle === name);
   if (bundle === undefined) return <p class="quiet">{data.missing ?? "The site has no objects of this bundle."}</p>;
   const namespaces = Map.groupBy(bundle.objects, ({ namespace }) => namespace);
@@ -81,6 +94,11 @@ function Tree({ site, bundle: name, changed, ...row }: TreeProps) {
       </p>
     </div>
   );
+}
+
+function hasTrouble({ bundles }: SiteObjectList, name: string): boolean {
+  const objects = bundles.find(({ bundle }) => bundle === name)?.objects ?? [];
+  return objects.some(({ health, pods }) => health !== "healthy" || pods.some((pod) => pod.health !== "healthy"));
 }
 
 function ObjectRow({

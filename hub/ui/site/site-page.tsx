@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import type { FindingView } from "../../../shared/api/finding.ts";
 import type { BundleView, EventList as Events, SiteView } from "../../../shared/api/fleet.ts";
 import type { SiteDetails } from "../../../shared/api/site.ts";
 import { needsPerson } from "../../../shared/findings/cause.ts";
@@ -9,14 +10,14 @@ import { sitesHref } from "../../../shared/findings/status/links.ts";
 import { MAX_LISTED_BUNDLES } from "../../../shared/findings/status/unusual-bundles.ts";
 import type { SiteVerb } from "../../../shared/run-verbs.ts";
 import { CONNECTION, headText, SITE_VERB, versionName } from "../../../shared/texts/labels.ts";
-import { KnownButton, SiteFinding } from "../parts/cards.tsx";
+import { Known, KnownButton, SiteFinding } from "../parts/cards.tsx";
 import { Time, TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Badge, Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Properties, Section } from "../parts/section.tsx";
-import { Loading, Notice } from "../parts/states.tsx";
+import { Loading, Notice, Refused } from "../parts/states.tsx";
 import { chosenTab, Tabs } from "../parts/tabs.tsx";
 import { openSiteVerb } from "../parts/verb-dialog.tsx";
 import { useHub } from "../state/hub-answer.ts";
@@ -47,7 +48,7 @@ interface Props {
 }
 
 export function SitePage({ id, site }: { id: string; site: SiteView | null }) {
-  const details = useHub<SiteDetails>(site && `/api/v1/sites/${id}`, site).data;
+  const { data: details, refusal } = useHub<SiteDetails>(site && `/api/v1/sites/${id}`, { changed: site });
   const tab = chosenTab(TABS);
   if (site === null) {
     return (
@@ -71,6 +72,7 @@ export function SitePage({ id, site }: { id: string; site: SiteView | null }) {
         <Badge sign={STATE_LABELS[shownState(site)]} />
       </PageTitle>
       <Tabs look="tabs" {...TABS} />
+      {refusal !== null && <Refused refusal={refusal} />}
       {tab === "overview" && <Overview site={site} details={details} />}
       {tab === "history" && <History site={site} details={details} />}
       {tab === "machines" && (
@@ -119,12 +121,13 @@ function Overview({ site, details }: Props) {
 }
 
 function History({ site: { id, event }, details }: Props) {
-  const { data } = useHub<Events>(`/api/v1/events?site=${id}&limit=${EVENTS}`, event);
+  const { data, refusal } = useHub<Events>(`/api/v1/events?site=${id}&limit=${EVENTS}`, { changed: event });
   return (
     <>
       <SiteDay id={id} />
       <SiteChanges title="Changes" changes={details?.changes ?? []} completeSince={details?.completeSince} />
       <Section id="events" title="Events" tools={<a href={`/events?site=${id}`}>All events</a>}>
+        {refusal !== null && <Refused refusal={refusal} />}
         {data?.events.length === 0 && <p class="empty-state">None yet.</p>}
         <EventList events={data?.events ?? []} ofSite />
       </Section>
@@ -193,9 +196,17 @@ function Facts({ site, record }: { site: SiteView; record: SiteDetails["record"]
   return <Properties rows={rows} />;
 }
 
+/** A broken site keeps its single card after a person has marked its trouble as known. */
+function brokenOrKnown(site: SiteView): FindingView[] {
+  const broken = failuresOfBrokenSite(site);
+  const known = site.findings.filter((finding) => finding.cause === "unhealthy" && finding.known !== undefined);
+  return broken.length === 0 && known.length > 1 ? known : broken;
+}
+
 function Findings({ site }: { site: SiteView }) {
   const findings = worstFirst(ownFindings(site));
-  const broken = failuresOfBrokenSite(site);
+  const broken = brokenOrKnown(site);
+  const isKnown = broken[0]?.known !== undefined;
   if (findings.length === 0) return null;
   return (
     <section aria-labelledby="reasons">
@@ -206,8 +217,8 @@ function Findings({ site }: { site: SiteView }) {
       </h2>
       <ul class="cards panel rows">
         {broken.length > 0 && (
-          <li class="card tone-bad">
-            <Icon name="cross" />
+          <li class={`card tone-${isKnown ? "away" : "bad"}`}>
+            <Icon name={isKnown ? "ring" : "cross"} />
             <p class="card-title">
               <b>
                 {broken.length} of its {site.bundles.length} bundles are not healthy
@@ -219,9 +230,10 @@ function Findings({ site }: { site: SiteView }) {
               {broken.slice(0, MAX_LISTED_BUNDLES).map(({ bundle, words }) => (
                 <p key={bundle}>{words ?? bundle}</p>
               ))}
+              <Known mark={broken[0]?.known} />
             </div>
             <div class="card-steps">
-              <KnownButton trouble={{ sites: [site.id], cause: "unhealthy", isKnown: false }} />
+              <KnownButton trouble={{ sites: [site.id], cause: "unhealthy", isKnown }} />
             </div>
           </li>
         )}

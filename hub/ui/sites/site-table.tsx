@@ -1,5 +1,4 @@
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
 import type { SiteTable, SiteTableRow } from "../../../shared/api/pages.ts";
 import { SITES_PER_PAGE } from "../../../shared/api/pages.ts";
 import { STATE_LABELS } from "../../../shared/findings/site-state.ts";
@@ -10,26 +9,34 @@ import { formatCount, SITE_VERB } from "../../../shared/texts/labels.ts";
 import { KnownButton } from "../parts/cards.tsx";
 import { Elapsed } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
+import type { Column } from "../parts/list-table.tsx";
 import { ListTable, SitePager } from "../parts/list-table.tsx";
 import { useStillRows } from "../parts/still-list.tsx";
 import { Prose } from "../parts/summary.tsx";
 import { openSiteVerb } from "../parts/verb-dialog.tsx";
 import { pageQuery } from "../state/hub-stream.ts";
 import { mayUse } from "../state/person.ts";
+import { queryValue, setQuery } from "../state/router.ts";
 
 const MAX_DIFFERENCES = 2;
 const VERBS: readonly SiteVerb[] = ["sync", "retry", "hold", "release"];
 
+interface Props {
+  table: SiteTable;
+  /** The selection may include sites of other searches and pages. */
+  selected: readonly string[];
+  setChecked(ids: readonly string[]): void;
+}
+
 /** With few bundles, each has a column. Otherwise the last column names the unusual versions. */
-export function SiteRows({ table }: { table: SiteTable }) {
+export function SiteRows({ table, selected, setChecked }: Props) {
   const bundles = table.bundles.length > MAX_LISTED_BUNDLES ? null : table.bundles;
   const [rows, update] = useStillRows(pageQuery.value, table.rows, ({ id }) => id);
-  const [checked, setChecked] = useState<readonly string[]>([]);
   const ids = rows.map(({ id }) => id);
-  const selected = ids.filter((id) => checked.includes(id));
+  const elsewhere = selected.filter((id) => !ids.includes(id)).length;
   const toggle = (id: string): void =>
     setChecked(selected.includes(id) ? selected.filter((each) => each !== id) : [...selected, id]);
-  const columns = [
+  const columns: Column[] = [
     [{ title: "Site", sort: "site" }],
     [
       { title: "State", sort: null },
@@ -40,6 +47,21 @@ export function SiteRows({ table }: { table: SiteTable }) {
   ];
   return (
     <>
+      <label class="sort-choice">
+        Sort by
+        <select
+          value={queryValue("sort") ?? ""}
+          onChange={({ currentTarget }) => setQuery({ sort: currentTarget.value || null, from: null })}
+        >
+          {columns
+            .flatMap((column) => (typeof column === "string" ? [] : column))
+            .map(({ title, sort }) => (
+              <option key={title} value={sort ?? ""}>
+                {title}
+              </option>
+            ))}
+        </select>
+      </label>
       <ListTable class="site-table" columns={columns}>
         {rows.map((row) => (
           <Row key={row.id} {...row} bundles={bundles}>
@@ -58,14 +80,20 @@ export function SiteRows({ table }: { table: SiteTable }) {
       {selected.length > 0 && (
         <div class="selection panel" role="group" aria-label="Selected sites">
           <b>{formatCount(selected.length, "site")}</b>
+          {elsewhere > 0 && <span class="quiet">{elsewhere} not in this list</span>}
           {VERBS.map((verb) => (
             <button key={verb} type="button" class="verb small" onClick={() => openSiteVerb(selected, verb)}>
               {SITE_VERB[verb].title}
             </button>
           ))}
           <KnownButton trouble={{ sites: selected, isKnown: false }} />
-          <button type="button" class="verb small" onClick={() => setChecked(selected.length < ids.length ? ids : [])}>
-            {selected.length < ids.length ? "Select the whole page" : "Select none"}
+          {ids.some((id) => !selected.includes(id)) && (
+            <button type="button" class="verb small" onClick={() => setChecked([...new Set([...selected, ...ids])])}>
+              Select the whole page
+            </button>
+          )}
+          <button type="button" class="verb small" onClick={() => setChecked([])}>
+            Select none
           </button>
         </div>
       )}
@@ -76,7 +104,7 @@ export function SiteRows({ table }: { table: SiteTable }) {
 
 type RowProps = SiteTableRow & { bundles: string[] | null; children: ComponentChildren };
 
-function Row({ id, name, state, offlineSince, versions, why, bundles, children }: RowProps) {
+function Row({ id, name, state, offlineSince, versions, why, isKnown, bundles, children }: RowProps) {
   const { tone, icon, text } = STATE_LABELS[state];
   return (
     <tr id={`site-${id}`}>
@@ -98,6 +126,11 @@ function Row({ id, name, state, offlineSince, versions, why, bundles, children }
         <td key={column}>{versions.map((each) => each.bundle === column && <Version key={column} {...each} />)}</td>
       ))}
       <td class="reason">
+        {isKnown && (
+          <>
+            <span class="badge tone-none">known</span>{" "}
+          </>
+        )}
         {why !== "" && <Prose text={why} />}
         {bundles === null && versions.length > 0 && <Differences versions={versions} />}
       </td>

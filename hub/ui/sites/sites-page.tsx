@@ -1,3 +1,4 @@
+import { useState } from "preact/hooks";
 import type { SiteTable } from "../../../shared/api/pages.ts";
 import { SITE_ROWS } from "../../../shared/findings/causes.ts";
 import { STATE_LABELS } from "../../../shared/findings/site-state.ts";
@@ -9,6 +10,7 @@ import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { NoSites } from "../parts/states.tsx";
 import { SITE_FILTERS, selection } from "../state/hub-stream.ts";
+import { joiningMachines } from "../state/joining.ts";
 import { hrefWith, queryValue, setQuery } from "../state/router.ts";
 import { SiteRows } from "./site-table.tsx";
 
@@ -23,6 +25,8 @@ const OFFLINE_FOR = {
 /** Lists the sites that match the filter. The filter is in the URL, and the hub applies it. */
 export function SitesPage({ table }: { table: SiteTable }) {
   const state = queryValue("is");
+  const [selected, setChecked] = useState<readonly string[]>([]);
+  const waiting = joiningMachines.value.length;
   const isFiltered = SITE_FILTERS.some((name) => queryValue(name) !== null);
   const csv = (
     <a class="verb small" href={`/api/ui/sites.csv?${selection.value}`} download>
@@ -38,6 +42,13 @@ export function SitesPage({ table }: { table: SiteTable }) {
         </span>
         {isFiltered && <a href="/sites">Show all</a>}
       </PageTitle>
+      {waiting > 0 && (
+        <p>
+          <a href="/#waiting">
+            {formatCount(waiting, "machine")} {waiting === 1 ? "waits" : "wait"} to join
+          </a>
+        </p>
+      )}
       <Filters present={table.causes} />
       <div class="conditions" role="group" aria-label="Filter by state">
         {table.states.map(({ state: name, count }) => {
@@ -59,7 +70,7 @@ export function SitesPage({ table }: { table: SiteTable }) {
       {mapSites.value.length > 0 && (
         <SiteMap sites={mapSites.value} maxHeight={280} hrefOfArea={(area) => hrefWith({ area, from: null })} />
       )}
-      {table.total > 0 && <SiteRows table={table} />}
+      {table.total > 0 && <SiteRows {...{ table, selected, setChecked }} />}
       {table.total === 0 && (table.of === 0 ? <NoSites /> : <p class="empty-state">No site matches the filter.</p>)}
     </div>
   );

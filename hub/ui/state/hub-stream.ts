@@ -3,6 +3,8 @@ import type { Patch } from "../../../shared/api/page-patch.ts";
 import { applyPatch } from "../../../shared/api/page-patch.ts";
 import type { PageView } from "../../../shared/api/pages.ts";
 import { setHubTime } from "../parts/clock.tsx";
+import { refreshLiveAnswers } from "./hub-answer.ts";
+import { loadMe } from "./person.ts";
 import { path, queryValue } from "./router.ts";
 import { learnNames } from "./site-names.ts";
 
@@ -36,8 +38,6 @@ export const fleetStatus = computed(() => received.value?.view.status ?? null);
 export const pageView = computed(() => (received.value?.subject === subject.value ? received.value.view : null));
 /** Says what `pageView` is the answer to. */
 export const pageQuery = computed(() => received.value?.query ?? "");
-/** Counts the hub's messages. Pages check their other data after each one. */
-export const hubMessages = signal(0);
 
 let source: EventSource | null = null;
 /** The last page's stream stays open until the next one works, so that the hub keeps its view. */
@@ -86,9 +86,11 @@ function show(asked: { subject: string; query: string }, view: PageView, now: st
     setHubTime(now);
     learnNames(view.names);
     received.value = { ...asked, view: { ...view, now, status: { ...view.status, now } } };
+    // The hub ends a stream if the login has ended, and may then let a visitor see less.
+    if (connection.value.kind === "lost" || connection.value.kind === "refused") void loadMe();
     if (connection.value.kind !== "live") connection.value = { kind: "live" };
-    hubMessages.value += 1;
   });
+  refreshLiveAnswers();
   restartWatchdog();
 }
 
@@ -107,7 +109,12 @@ async function findRefusal(): Promise<void> {
   try {
     const { ok, status } = await fetch(STREAM, { method: "HEAD" });
     // A 5xx status usually comes from a proxy in front of a hub that is down.
-    if (!ok && status < 500 && connection.value.kind !== "live") connection.value = { kind: "refused", status };
+    if (ok || status >= 500 || connection.value.kind === "live") return;
+    batch(() => {
+      connection.value = { kind: "refused", status };
+      received.value = null;
+    });
+    await loadMe();
   } catch {
     // The page already shows that the connection is lost.
   }

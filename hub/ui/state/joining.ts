@@ -1,8 +1,10 @@
-import { computed, effect, signal } from "@preact/signals";
+import { computed, signal } from "@preact/signals";
+import { useEffect } from "preact/hooks";
 import type { JoinList } from "../../../shared/api/joins.ts";
-import { type WaitingMachine, waitingMachines } from "../../../shared/texts/waiting-machines.ts";
-import { askHub } from "./hub-answer.ts";
-import { fleetStatus, hubMessages } from "./hub-stream.ts";
+import type { WaitingMachine } from "../../../shared/texts/waiting-machines.ts";
+import { waitingMachines } from "../../../shared/texts/waiting-machines.ts";
+import { useHub } from "./hub-answer.ts";
+import { fleetStatus } from "./hub-stream.ts";
 
 const joins = signal<JoinList | null>(null);
 
@@ -12,23 +14,12 @@ export const joiningMachines = computed<readonly WaitingMachine[]>(() => {
   return isJoining && joins.value !== null ? waitingMachines(joins.value) : [];
 });
 
-/**
- * The list is reloaded this often, because it shows when each machine last repeated its request.
- */
-const REPEAT_MS = 60_000;
-
-/** Reloads the list whenever the summary of join requests in the fleet's view changes. */
-export function watchJoins(): void {
-  let loaded = { of: "", at: 0 };
-  effect(() => {
-    void hubMessages.value;
-    const joining = fleetStatus.value?.joining ?? null;
-    const of = JSON.stringify(joining);
-    if (joining === null || (of === loaded.of && Date.now() - loaded.at < REPEAT_MS)) return;
-    loaded = { of, at: Date.now() };
-    void askHub<JoinList>("/api/v1/joins").then(({ data }) => {
-      if (data === null) loaded.of = "";
-      else joins.value = data;
-    });
-  });
+/** Reloads the list if its summary changes, and each minute, because it shows the last requests. */
+export function useJoins(): void {
+  const { joining = null, now = "" } = fleetStatus.value ?? {};
+  const changed = JSON.stringify([joining, now.slice(0, 16)]);
+  const { data } = useHub<JoinList>(joining === null ? null : "/api/v1/joins", { changed });
+  useEffect(() => {
+    joins.value = data;
+  }, [data]);
 }

@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { askHub } from "./hub-answer.ts";
+import { askHub } from "./ask-hub.ts";
 
 /** This many ids fit into the address of one request. */
 const MAX_IDS = 100;

@@ -24,7 +24,9 @@ export function authoredCommitOf(
     .flatMap(({ commit, rollout }) => causesIn(mainCommits[indexOf(commit)], rollout))
     .map(indexOf)
     // A newer commit has only brought the version back.
-    .filter((index) => index >= source);
+    .filter((index) => index >= source)
+    // The commit that takes a reverted change out of `main` does not say what this version brings.
+    .filter((index) => !mainCommits[index]?.version?.startsWith('Revert "'));
   return authored(mainCommits[causes.length === 0 ? source : Math.min(...causes)] as MainCommit);
 }
 

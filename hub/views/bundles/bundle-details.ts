@@ -11,9 +11,11 @@ import { resultOf } from "../runs/rollout-details.ts";
 import { crashRates } from "../sites/site-crashes.ts";
 import { allRuns, type Snapshot } from "../snapshot.ts";
 import { authoredCommitOf } from "./authored-commits.ts";
-import { bundleHistory, type VersionChanges } from "./bundle-history.ts";
+import { bundleHistory } from "./bundle-history.ts";
 import { DELIVERY_WINDOW_MS, deliveryOf } from "./delivery.ts";
 import { knownVersions, versionOf, versionsAndRemovals } from "./known-versions.ts";
+import { fateView, hasVersionFailed, versionAccounts } from "./version-accounts.ts";
+import type { VersionChanges } from "./version-log.ts";
 import { removedBundles } from "./version-traits.ts";
 
 const FIRST_SITES = 10;
@@ -27,7 +29,7 @@ export function bundleList(snapshot: Snapshot): BundleList {
   return {
     bundles: [...names].toSorted().map((bundle) => {
       const published = [...(bundles.get(bundle) ?? [])];
-      const running = [...sitesByDigest(members, (member) => itemOf(member.site, bundle)?.digest)];
+      const running = [...versionAccounts(snapshot).sitesByVersion(bundle)];
       return {
         bundle,
         newest: published.findLast(([, { kind }]) => kind === "accepted")?.[0] ?? null,
@@ -43,17 +45,20 @@ export function bundleList(snapshot: Snapshot): BundleList {
 /** Returns null if the hub knows no bundle with this name. */
 export function bundleDetails(bundle: string, snapshot: Snapshot, changes: VersionChanges): BundleDetails | null {
   const { members, bundles } = snapshot;
-  const runs = allRuns(snapshot).filter(({ target }) => target.bundle === bundle);
+  const accounts = versionAccounts(snapshot);
+  const runs = accounts.runsOf(bundle);
   const names = knownVersions(snapshot);
   const published = new Map(
     [...(bundles.get(bundle) ?? [])].map(([name, version]) => [keyOf(name, version), { name, version }]),
   );
-  const running = sitesByDigest(members, (member) => itemOf(member.site, bundle)?.digest);
-  const waiting = sitesByDigest(members, (member) => {
+  const running = accounts.sitesByVersion(bundle);
+  const awaited = (member: FleetMember): string => {
     const assigned = ownValue(member.assigned, bundle);
-    const wanted = assigned && shortenDigest(assigned.digest);
-    return wanted === itemOf(member.site, bundle)?.digest ? undefined : wanted;
-  });
+    const wanted = assigned === undefined || member.retired === true ? "" : shortenDigest(assigned.digest);
+    return wanted === itemOf(member.site, bundle)?.digest ? "" : wanted;
+  };
+  const waiting = Map.groupBy(members, awaited);
+  waiting.delete("");
   const started = Map.groupBy(runs.toReversed(), ({ target }) => shortenDigest(target.digest));
   // The newest versions come first, and versions that only the sites know come last.
   const keys = new Set([
@@ -73,20 +78,22 @@ export function bundleDetails(bundle: string, snapshot: Snapshot, changes: Versi
       digest: isRefused ? null : key,
       ...(found?.version.kind === "accepted" && found.version.removes && { removes: true }),
       ...publicationOf(found?.version, snapshot.mainCommits, found && authoredCommitOf(snapshot, bundle, found.name)),
+      rollouts: accounts.fatesOf(bundle, key).map(fateView),
       runs: (started.get(key) ?? []).map((run) => ({
         id: run.id,
         rollout: run.rollout,
         phase: run.phase.kind,
         startedAt: formatTimestamp(run.startedAt),
-        ...resultOf(run),
+        ...resultOf(run, accounts),
       })),
       sites: sampleOf(running.get(key)),
       waiting: sampleOf(waiting.get(key)),
       ...(crashRate && { crashRate }),
     };
   });
-  const history = bundleHistory(runs, members, changes);
-  return { bundle, versions, history, delivery: deliveryView(runs, snapshot.now) };
+  const history = bundleHistory(runs, members, changes, (digest) => hasVersionFailed(accounts.fatesOf(bundle, digest)));
+  const isPartial = accounts.isPartial(bundle) || undefined;
+  return { bundle, isPartial, versions, history, delivery: deliveryView(runs, snapshot.now) };
 }
 
 function deliveryView(runs: readonly AnyRun[], now: number): BundleDetails["delivery"] {
@@ -124,21 +131,12 @@ function publicationOf(
   return { published: { digest, order: pair, ...rest, signedBy: [...signedBy], commit, change }, refused: null };
 }
 
-function sitesByDigest(
-  members: readonly FleetMember[],
-  digestOf: (member: FleetMember) => string | undefined,
-): ReadonlyMap<string, readonly string[]> {
-  const sites = new Map<string, string[]>();
-  for (const member of members) {
-    const digest = digestOf(member);
-    if (digest === undefined || member.retired === true) continue;
-    const known = sites.get(digest);
-    if (known === undefined) sites.set(digest, [member.id]);
-    else known.push(member.id);
-  }
-  return sites;
-}
-
-function sampleOf(sites: readonly string[] = []): BundleVersionView["sites"] {
-  return { count: sites.length, first: sites.toSorted().slice(0, FIRST_SITES) };
+function sampleOf(sites: readonly FleetMember[] = []): BundleVersionView["sites"] {
+  return {
+    count: sites.length,
+    first: sites
+      .map(({ id }) => id)
+      .toSorted()
+      .slice(0, FIRST_SITES),
+  };
 }

@@ -2,6 +2,7 @@
 
 import type { CommitList, CommitStage, CommitState } from "../../../shared/api/commits.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { FleetMember } from "../../fleet/site.ts";
 import type { MainCommit } from "../../repository/repository-state.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
@@ -9,10 +10,13 @@ import { isRollbackRun, keepsVersions } from "../../rollout/model/purpose.ts";
 import { hasEnded, isStopped } from "../../rollout/model/run.ts";
 import { FAILURES } from "../../rollout/model/site-progress.ts";
 import { runSchedules, type Schedule } from "../runs/run-schedules.ts";
-import { allRuns, type RunSnapshot, type Snapshot } from "../snapshot.ts";
+import { type RunSnapshot, type Snapshot } from "../snapshot.ts";
 import { authored, causesIn } from "./authored-commits.ts";
+import { knownVersions } from "./known-versions.ts";
+import { runsInAccounts, versionAccounts } from "./version-accounts.ts";
 
 const MAX_COMMITS = 10;
+const FIRST_SITES = 4;
 
 interface Facts {
   snapshot: Snapshot;
@@ -24,13 +28,40 @@ interface Facts {
 }
 
 /**
- * `search` is the start of a hash, or words of a subject or of an author's name. A person with a
+ * `search` is the start of a hash, or words of a message or of an author's name. A person with a
  * limited role finds only the commits of the rollouts that they may see.
  */
 export function findCommits(search: string, snapshot: Snapshot, isLimited: boolean): CommitList {
+  const facts = factsOf(snapshot);
+  const changed = changedFolders(facts);
+  const started = new Set(facts.rollouts.flatMap(({ runs }) => runs.map(({ commit }) => commit)));
+  const names = knownVersions(snapshot);
+  const commits = snapshot.mainCommits
+    .filter((commit) => matches(commit, search.trim().toLowerCase()))
+    .filter(({ id }) => !isLimited || changed.has(id) || started.has(id))
+    .slice(0, MAX_COMMITS)
+    .map((commit) => {
+      const stages = stagesOf(commit.id, changed.get(commit.id), facts).map((stage) => stageView(stage, names));
+      const isPartial = stages.some(({ bundle }) => versionAccounts(snapshot).isPartial(bundle)) || undefined;
+      return { ...authored(commit), stages, isPartial };
+    });
+  return { now: formatTimestamp(snapshot.now), commits };
+}
+
+/** Returns the sites that run a version with the commit whose id begins with `prefix`. */
+export function sitesWithCommit(prefix: string, rollout: string | undefined, snapshot: Snapshot): Set<string> {
+  const commit = snapshot.mainCommits.find(({ id }) => id.startsWith(prefix));
+  if (commit === undefined) return new Set();
+  const facts = factsOf(snapshot);
+  const stages = stagesOf(commit.id, changedFolders(facts).get(commit.id), facts);
+  const wanted = stages.filter((stage) => (rollout ?? stage.rollout) === stage.rollout);
+  return new Set(wanted.flatMap(({ reached }) => reached.map(({ id }) => id)));
+}
+
+function factsOf(snapshot: Snapshot): Facts {
   const indexes = new Map(snapshot.mainCommits.map(({ id }, index) => [id, index]));
-  const byRollout = Map.groupBy(allRuns(snapshot), ({ rollout }) => rollout);
-  const facts: Facts = {
+  const byRollout = Map.groupBy(runsInAccounts(snapshot), ({ rollout }) => rollout);
+  return {
     snapshot,
     rollouts: [...new Map(snapshot.runs.map((seen) => [seen.run.rollout, seen]))]
       .filter(([, { run }]) => !hasEnded(run))
@@ -38,21 +69,11 @@ export function findCommits(search: string, snapshot: Snapshot, isLimited: boole
     indexOf: (commit) => indexes.get(commit) ?? Number.POSITIVE_INFINITY,
     scheduleOf: runSchedules(snapshot),
   };
-  const [changed, started] = [
-    changedFolders(facts),
-    new Set(facts.rollouts.flatMap(({ runs }) => runs.map(({ commit }) => commit))),
-  ];
-  const commits = snapshot.mainCommits
-    .filter((commit) => matches(commit, search.trim().toLowerCase()))
-    .filter(({ id }) => !isLimited || changed.has(id) || started.has(id))
-    .slice(0, MAX_COMMITS)
-    .map((commit) => ({ ...authored(commit), stages: stagesOf(commit.id, changed.get(commit.id), facts) }));
-  return { now: formatTimestamp(snapshot.now), commits };
 }
 
 function matches({ id, version, author, links }: MainCommit, search: string): boolean {
   if (search.length >= 4 && (id.startsWith(search) || links?.merged?.startsWith(search))) return true;
-  const text = [version, links?.title, author?.name].join(" ").toLowerCase();
+  const text = [version, links?.title, links?.body, author?.name].join(" ").toLowerCase();
   return search.split(/\s+/).every((word) => text.includes(word));
 }
 
@@ -91,12 +112,27 @@ function sourcesOf(bundle: string, { bundles }: Snapshot): { digest: string; com
   );
 }
 
-function stagesOf(commit: string, folders: Folders | undefined, facts: Facts): CommitStage[] {
+/** `reached` has the sites that run a version with the commit. */
+type Stage = Omit<CommitStage, "sites" | "running" | "first"> & { reached: readonly FleetMember[] };
+
+function stageView({ reached, ...stage }: Stage, names: ReadonlyMap<string, string>): CommitStage {
+  const byVersion = Map.groupBy(reached, ({ site }) => names.get(itemOf(site, stage.bundle)?.digest ?? "") ?? "");
+  const running = Array.from(byVersion, ([version, sites]) => ({ version, sites: sites.length }));
+  const ids = reached.map(({ id }) => id);
+  return {
+    ...stage,
+    sites: reached.length,
+    running: running.toSorted((a, b) => b.sites - a.sites),
+    first: ids.toSorted().slice(0, FIRST_SITES),
+  };
+}
+
+function stagesOf(commit: string, folders: Folders | undefined, facts: Facts): Stage[] {
   const { snapshot, rollouts, indexOf } = facts;
   const follows = (other: string): boolean => indexOf(other) <= indexOf(commit);
   const isOwn = (run: AnyRun): boolean =>
     run.commit === commit || causesIn(snapshot.mainCommits[indexOf(run.commit)], run.rollout).includes(commit);
-  const stages = rollouts.flatMap(({ last, runs }): CommitStage[] => {
+  const stages = rollouts.flatMap(({ last, runs }): Stage[] => {
     const {
       rollout,
       target: { bundle },
@@ -117,14 +153,14 @@ function stagesOf(commit: string, folders: Folders | undefined, facts: Facts): C
     const members = snapshot.members.filter(
       ({ id, retired }) => !retired && (last.run.sites.get(id)?.outcome ?? "ineligible") !== "ineligible",
     );
-    const running = members.filter(({ site }) => {
+    const reached = members.filter(({ site }) => {
       const item = itemOf(site, bundle);
       if (item?.state !== "committed" && item?.state !== "reverted") return false;
       return built.has(item.digest) || targets.has(`${item.digest} ${item.values}`);
     });
-    return [{ bundle, rollout, ...progressOf(runs, hasCommit, facts), sites: running.length, of: members.length }];
+    return [{ bundle, rollout, ...progressOf(runs, hasCommit, facts), reached, of: members.length }];
   });
-  const order = ({ bundle, end, waitsFor }: CommitStage): string =>
+  const order = ({ bundle, end, waitsFor }: Stage): string =>
     `${bundle} ${end ?? `later ${waitsFor?.kind === "rollout"}`}`;
   return stages.toSorted((a, b) => order(a).localeCompare(order(b)) || a.rollout.localeCompare(b.rollout));
 }
@@ -134,11 +170,12 @@ function progressOf(
   hasCommit: (run: AnyRun) => boolean,
   { snapshot, scheduleOf }: Facts,
 ): Pick<CommitStage, "run" | "version" | "failed" | "end" | "waitsFor"> & { state: CommitState } {
+  const hasStopped = (run: AnyRun): boolean => isStopped(run) || versionAccounts(snapshot).isReverted(run);
   const unbroken = runs.slice(runs.findLastIndex((run) => !hasCommit(run)) + 1);
-  const run = unbroken.find((each) => each.stage.kind === "completed" && !isStopped(each)) ?? runs.findLast(hasCommit);
-  if (run === undefined || (unbroken.length === 0 && !isStopped(run))) return { state: "absent", end: null };
+  const run = unbroken.find((each) => each.stage.kind === "completed" && !hasStopped(each)) ?? runs.findLast(hasCommit);
+  if (run === undefined || (unbroken.length === 0 && !hasStopped(run))) return { state: "absent", end: null };
   const named = { run: run.id, version: run.target.version };
-  if (isStopped(run)) return { state: "stopped", ...named, end: null };
+  if (hasStopped(run)) return { state: "stopped", ...named, end: null };
   const seen = snapshot.runs.find((each) => each.run === run);
   const failed = [...(seen?.run.sites ?? [])].filter(([, { outcome }]) => FAILURES.has(outcome)).length || undefined;
   if (run.stage.kind === "completed") return { state: "done", ...named, failed, end: formatTimestamp(run.stage.at) };

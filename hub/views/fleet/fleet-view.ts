@@ -162,7 +162,7 @@ function commitView({ mainCommits, rolloutFiles }: Snapshot, commit: string): No
 export function runViews(runs: readonly AnyRun[], snapshot: Snapshot, fleet = fleetFacts(snapshot)): RunView[] {
   const whole = new Map(snapshot.runs.map((seen) => [seen.run, seen]));
   return runs.flatMap((run) => {
-    if (!("sites" in run)) return archivedRunView(run);
+    if (!("sites" in run)) return archivedRunView(run, fleet);
     const seen = whole.get(run);
     return seen === undefined ? [] : runView(seen, fleet);
   });

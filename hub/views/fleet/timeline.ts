@@ -11,11 +11,12 @@ import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import { isRollbackRun, keepsVersions } from "../../rollout/model/purpose.ts";
 import { phaseSince } from "../../rollout/status/phase.ts";
 import { authoredCommitOf } from "../bundles/authored-commits.ts";
+import { runsInAccounts } from "../bundles/version-accounts.ts";
 import { causeKey, distinctFaults } from "../findings/faults.ts";
 import { expectedSites, INCIDENT_MS, type Incident, incidentsBeganAt, incidentsOf } from "../findings/incidents.ts";
 import { runSchedules } from "../runs/run-schedules.ts";
 import { nextOpening } from "../runs/window-openings.ts";
-import { allRuns, type HubPort, type Snapshot } from "../snapshot.ts";
+import { type HubPort, type Snapshot } from "../snapshot.ts";
 
 const HOUR_MS = 3_600_000;
 const FIRST_SITES = 4;
@@ -160,7 +161,7 @@ function areLate(faults: readonly Fault[]): boolean {
 
 /** A revert may come long after a run has completed, so it has an entry of its own. */
 function releaseEntries(snapshot: Snapshot, range: Range): Entry[] {
-  return allRuns(snapshot).flatMap((run): Entry[] => {
+  return runsInAccounts(snapshot).flatMap((run): Entry[] => {
     const { begunAt, stage, revert, abort, superseded, target, phase } = run;
     const end = stage.kind === "completed" ? stage : (revert ?? abort ?? superseded);
     const [span, entries] = [{ at: begunAt ?? run.startedAt, until: end?.at ?? null }, [] as Entry[]];

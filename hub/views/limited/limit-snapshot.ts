@@ -4,6 +4,7 @@ import type { FleetMember } from "../../fleet/site.ts";
 import type { Fault } from "../../fleet/trouble-times.ts";
 import { limitMember } from "../../people/limit-member.ts";
 import { isVisibleRun, limitRun, type RunLimits } from "../../people/limit-run.ts";
+import type { ArchivedRun } from "../../rollout/model/archived-run.ts";
 import { allOf } from "../../rollout/model/reason.ts";
 import type { Standing } from "../../rollout/status/standing.ts";
 import type { Dependency } from "../dependencies/dependency.ts";
@@ -35,6 +36,7 @@ export function limitSnapshot(
     return entry.member;
   };
   const isVisibleBundle = (bundle: string) => grants.some((grant) => coversBundle(grant, bundle));
+  const seesAllSites = (bundle: string) => grants.some((grant) => covers(grant, { bundle, labels: null }));
   return {
     ...snapshot,
     upkeep: undefined,
@@ -51,9 +53,11 @@ export function limitSnapshot(
     members: snapshot.members.flatMap((member) => limited(member) ?? []),
     runs: snapshot.runs.flatMap((run) => limitRun(run, limits) ?? []),
     // The summary of an archived run counts all its sites, so it needs a role for all sites.
-    archive: snapshot.archive.filter(({ target: { bundle } }) =>
-      grants.some((grant) => covers(grant, { bundle, labels: null })),
-    ),
+    archive: snapshot.archive.filter(({ target }) => seesAllSites(target.bundle)),
+    limited: {
+      archive: snapshot.archive.filter(archiveFilter(limits)),
+      isPartial: (bundle) => !seesAllSites(bundle),
+    },
     rollouts: snapshot.rollouts.filter(({ name }) => limits.isVisibleRollout(name)),
     standings: (snapshot.standings ?? [])
       .filter(({ rollout }) => limits.isVisibleRollout(rollout))
@@ -61,11 +65,27 @@ export function limitSnapshot(
     crashes: (snapshot.crashes ?? []).map(({ bundle, entries }) => ({
       bundle,
       entries: entries.map((entry) => ({ ...entry, rollouts: entry.rollouts.filter(limits.isVisibleRollout) })),
-      ...(!grants.some((grant) => covers(grant, { bundle, labels: null })) && { isPartial: true as const }),
+      ...(!seesAllSites(bundle) && { isPartial: true as const }),
     })),
     bundles: new Map([...snapshot.bundles].filter(([bundle]) => isVisibleBundle(bundle))),
     rolloutFiles:
       snapshot.rolloutFiles && new Map([...snapshot.rolloutFiles].filter(([name]) => limits.isVisibleRollout(name))),
+  };
+}
+
+/** A rollout keeps its selector over hundreds of runs, so each selector is tried only once. */
+function archiveFilter({ grants, members }: RunLimits): (run: ArchivedRun) => boolean {
+  const known = new Map<string, boolean>();
+  return ({ target: { bundle }, selector }) => {
+    const isCovered = (labels: FleetMember["labels"] | null) => grants.some((each) => covers(each, { bundle, labels }));
+    if (isCovered(null)) return true;
+    if (selector === undefined) return false;
+    const key = JSON.stringify([bundle, selector]);
+    const isVisible =
+      known.get(key) ??
+      [...members.values()].some(({ labels }) => matchesLabels(selector, labels) && isCovered(labels));
+    known.set(key, isVisible);
+    return isVisible;
   };
 }
 

@@ -11,11 +11,15 @@ import { behindGroups } from "../../../shared/texts/behind-groups.ts";
 import { resultText, UNAPPROVED_TEXT } from "../../../shared/texts/code-text.ts";
 import { runHeadline } from "../../../shared/texts/run-headline.ts";
 import { fleetVerbEffect, resumesLateSites } from "../../../shared/texts/verb-effect.ts";
+import { keepsVersions } from "../../rollout/model/purpose.ts";
+import type { Run } from "../../rollout/model/run.ts";
+import { versionAccounts } from "../bundles/version-accounts.ts";
 import { hubFindings } from "../findings/hub-findings.ts";
 import { siteFindings } from "../findings/site-findings.ts";
 import { rolloutViews, runViews } from "../fleet/fleet-view.ts";
 import { runDetails } from "../runs/rollout-details.ts";
 import { behindViews } from "../sites/behind.ts";
+import type { Snapshot } from "../snapshot.ts";
 import type { FleetMoment } from "./fleet-moment.ts";
 import { pageOf } from "./select-sites.ts";
 import { crashingSites, waveParts } from "./wave-parts.ts";
@@ -38,7 +42,7 @@ const MAX_LISTED = 100;
 const MAX_GROUPS = 10;
 const MAX_NAMES = 4;
 
-/** Describes the run with this `id`, or else the rollout's last run. */
+/** Describes the run with this `id`, or else the rollout's present run. */
 export function rolloutPage(
   moment: FleetMoment,
   { name, run: id, from }: Partial<Record<"name" | "run" | "from", string>>,
@@ -46,7 +50,7 @@ export function rolloutPage(
   const { snapshot } = moment;
   const file = rolloutViews(snapshot).find((each) => each.name === name);
   const runs = snapshot.runs.map(({ run }) => run).filter(({ rollout }) => rollout === name);
-  const run = runs.findLast((each) => (id ?? each.id) === each.id);
+  const run = id === undefined ? presentRun(runs, snapshot) : runs.find((each) => each.id === id);
   const [view] = run === undefined ? [] : runViews([run], snapshot);
   if (run === undefined || view === undefined) return { file, run: null };
   const crashing = crashingSites(view, moment.sites);
@@ -66,6 +70,15 @@ export function rolloutPage(
       resumed: sampleOf(behind.filter(({ reason }) => resumed.includes(reason))),
     },
   };
+}
+
+/** If a version is reverted after a run of site records, its rollback is what happens now. */
+function presentRun(runs: readonly Run[], snapshot: Snapshot): Run | undefined {
+  const last = runs.at(-1);
+  if (last === undefined || !keepsVersions(last)) return last;
+  const ofFile = runs.findLast((run) => !keepsVersions(run));
+  const isReverted = ofFile !== undefined && versionAccounts(snapshot).fateOf(ofFile)?.state === "reverted";
+  return isReverted && (ofFile.revert?.at ?? 0) >= last.startedAt ? ofFile : last;
 }
 
 /** A run about which the hub alerts has no green tick, even if its sites are healthy. */
@@ -112,7 +125,7 @@ function sampleOf(groups: readonly BehindGroup[]): SitesBehind {
 
 function notDone(run: RunView, from: string | undefined, { members, context }: FleetMoment): RunPage["notDone"] {
   // In a rollback, a site that is back on its previous version is done.
-  const isRollback = run.phase === "reverting" || run.phase === "reverted";
+  const isRollback = run.phase === "reverting" || run.phase === "reverted" || run.wasReverted === true;
   const all = run.waves
     .flatMap(({ name, sites }) =>
       sites.filter(({ outcome }) => NOT_DONE.includes(outcome)).map((site) => ({ ...site, wave: name })),

@@ -1,41 +1,69 @@
 import type { FindingView } from "../../../shared/api/finding.ts";
+import { matchesLabels } from "../../../shared/documents/label-selector.ts";
+import { parseSelector } from "../../../shared/documents/parse-selector.ts";
+import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
 import { siteRowOf } from "../../../shared/findings/causes.ts";
+import { matchesFilter, STATE_WORDS } from "../../../shared/findings/site-filter.ts";
 import { STATE_LABELS } from "../../../shared/findings/site-state.ts";
 import { silenceWords } from "../../../shared/findings/status/silence.ts";
 import { versionsWithImage } from "../../../shared/image-search.ts";
 import { NODE_TRAITS } from "../../../shared/texts/facts-text.ts";
+import { sitesWithCommit } from "../bundles/find-commits.ts";
 import { runningImages } from "../sites/running-images.ts";
 import type { SiteContext } from "../sites/site-view.ts";
 import type { FleetMoment, FoundSite } from "./fleet-moment.ts";
+import { containsWords, searchWords } from "./search-words.ts";
 
-const STATE_TEXTS: ReadonlySet<string> = new Set(Object.values(STATE_LABELS).map(({ text }) => text));
+const STATE_PHRASES = Object.values(STATE_LABELS).map(({ text }) => text);
 
 /**
- * Returns the sites that match all words of the text. A word matches part of a site's id, name,
- * address, state, causes, images, `label=value`, `fact=value` or `bundle@version`. An exact match
- * of a state, label or version wins, so `healthy` does not find `unhealthy`.
+ * Returns the sites that match all words of the text, for the page and for `skerry site ls`. A word
+ * is a state, a label selector, `bundle@version` or `commit:ID[/ROLLOUT]`. Any other word matches
+ * part of a site's id, name, address, causes, images or `fact=value`.
  */
-export function searchSites({ sites, snapshot, context }: FleetMoment, search: string): readonly FoundSite[] {
-  const terms = new Set(search.toLowerCase().match(/\S+/g));
-  if (terms.size === 0) return sites;
-  // Every site has a version with a 2 in it, so "Kiel 2" would otherwise find all sites in Kiel.
-  const phrase = search.trim().toLowerCase();
-  const named = terms.size > 1 ? sites.filter(({ name }) => name.toLowerCase().includes(phrase)) : [];
-  if (named.length > 0) return named;
-  const images = runningImages(snapshot);
-  let found = sites.map((site) => ({ site, text: textOf(site, context) }));
-  for (const term of terms) {
-    const mayBeExact = /[=@]/.test(term) || STATE_TEXTS.has(term);
-    const exact = mayBeExact ? found.filter(({ text }) => text.includes(`\n${term}\n`)) : [];
-    const withImage = versionsWithImage(term, images);
-    found =
-      exact.length > 0 || term === STATE_LABELS.healthy.text
-        ? exact
-        : found.filter(
-            ({ site, text }) => text.includes(term) || site.bundles.some(({ digest }) => withImage.has(digest)),
-          );
+export function searchSites(moment: FleetMoment, search: string): readonly FoundSite[] {
+  const { sites } = moment;
+  const { name, words } = searchWords(
+    search,
+    sites.map((site) => site.name),
+    STATE_PHRASES,
+  );
+  const tests = words.map((word) => testOf(word, moment));
+  return sites.filter(
+    (site) => (name === null || containsWords(site.name.toLowerCase(), name)) && tests.every((test) => test(site)),
+  );
+}
+
+function testOf(typed: string, { sites, snapshot, context }: FleetMoment): (site: FoundSite) => boolean {
+  const word = typed.toLowerCase();
+  const state = word.replaceAll(" ", "-");
+  if (STATE_WORDS.includes(state)) return (site) => matchesFilter(site, { states: [state] }, snapshot.now);
+  const selector = selectorOf(typed, sites);
+  if (selector !== null) return ({ labels }) => matchesLabels(selector, labels);
+  const [, commit, rollout] = /^commit:([0-9a-f]{4,64})(?:\/(.+))?$/.exec(word) ?? [];
+  if (commit !== undefined) {
+    const reached = sitesWithCommit(commit, rollout, snapshot);
+    return ({ id }) => reached.has(id);
   }
-  return found.map(({ site }) => site);
+  // A link such as `pos@1.4.0` must list exactly the sites of its count, without 1.4.0-rc1.
+  const [bundle = "", version = ""] = word.split("@");
+  if (snapshot.bundles.get(bundle)?.has(typed.slice(-version.length)) === true)
+    return (site) => site.state !== "retired" && textOf(site, context).includes(`\n${word}\n`);
+  const withImage = versionsWithImage(word, runningImages(snapshot));
+  return (site) =>
+    containsWords(textOf(site, context), word) || site.bundles.some(({ digest }) => withImage.has(digest));
+}
+
+/** Returns null unless the word is a selector about labels that sites have. */
+function selectorOf(word: string, sites: readonly FoundSite[]): LabelSelector | null {
+  const [, key] = /^!([^\s=!,]+)/.exec(word) ?? /^([^\s=!,]+)(?:!?=|\s+(?:in|notin)\b|,)/.exec(word) ?? [];
+  if (key === undefined || !sites.some(({ labels }) => Object.hasOwn(labels, key))) return null;
+  try {
+    return parseSelector(word);
+  } catch {
+    // A person is still typing it.
+    return null;
+  }
 }
 
 function textOf({ id, name, state, labels, member, bundles, ...site }: FoundSite, context: SiteContext): string {

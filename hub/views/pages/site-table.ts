@@ -2,8 +2,9 @@ import type { FindingView } from "../../../shared/api/finding.ts";
 import type { BundleView, SiteView } from "../../../shared/api/fleet.ts";
 import type { SiteTable, SiteTableRow } from "../../../shared/api/pages.ts";
 import { SITES_PER_PAGE } from "../../../shared/api/pages.ts";
+import { needsPerson } from "../../../shared/findings/cause.ts";
 import { detailOf, siteRowOf } from "../../../shared/findings/causes.ts";
-import { STATE_LABELS, worstFirst } from "../../../shared/findings/site-state.ts";
+import { STATE_LABELS, shownSeverity, worstFirst } from "../../../shared/findings/site-state.ts";
 import { failuresOfBrokenSite, ownFindings } from "../../../shared/findings/status/entries.ts";
 import { MAX_LISTED_BUNDLES, unusualBundles, usualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
 import { formatCsv } from "../../../shared/format-csv.ts";
@@ -40,6 +41,7 @@ export function siteTable(moment: FleetMoment, query: SiteSelection): SiteTable 
         offlineSince: view.offlineSince ?? null,
         versions: (bundles.length > MAX_LISTED_BUNDLES ? unusual : view.bundles).map((each) => versionCell(each, view)),
         why: troubleText(view, query) ?? whyUnusual(unusual, moment),
+        isKnown: isAllKnown(view),
       };
     }),
   };
@@ -99,6 +101,11 @@ function versionCell(view: BundleView, { findings }: SiteView): SiteTableRow["ve
   const isOther = wanted !== null && wanted.digest !== digest && !hasWantedFailed(view);
   const [state] = explanations(findings).flatMap((each) => (each.bundle === bundle && siteRowOf(each).state) || []);
   return { bundle, runs: versionName(view), wanted: isOther ? versionName(wanted) : undefined, state };
+}
+
+function isAllKnown({ findings }: SiteView): boolean {
+  const unmarked = findings.filter((each) => !each.known && needsPerson({ severity: shownSeverity(each) }));
+  return unmarked.length === 0 && findings.some(({ known }) => known);
 }
 
 function troubleText(site: SiteView, { cause, bundle }: SiteSelection): string | undefined {

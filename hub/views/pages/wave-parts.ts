@@ -27,7 +27,7 @@ export function crashingSites({ bundle, digest }: RunView, sites: readonly Statu
   return new Set(crashing.map(({ id }) => id));
 }
 
-export function waveParts({ sites, counts }: WaveView, crashing: ReadonlySet<string>): WavePart[] {
+export function waveParts({ sites, counts, haveVersion = 0 }: WaveView, crashing: ReadonlySet<string>): WavePart[] {
   const noted = (wanted: string, outcomes = UPDATING): number =>
     sites.filter(({ note, outcome }) => note === wanted && outcomes.includes(outcome)).length;
   const crashes = sites.filter(({ site, outcome }) => outcome === "succeeded" && crashing.has(site)).length;
@@ -44,8 +44,10 @@ export function waveParts({ sites, counts }: WaveView, crashing: ReadonlySet<str
     const all = outcomes.reduce((sum, outcome) => sum + (counts[outcome] ?? 0), 0);
     const others = exceptions[tone] ?? [];
     return [{ tone, text, count: others.reduce((rest, { count }) => rest - count, all) }, ...others];
-  }).filter(({ count }) => count > 0);
-  return Array.from(Map.groupBy(parts, ({ text }) => text).values(), (same) => ({
+  });
+  parts.push({ tone: "unknown", text: "updated, with older values", count: haveVersion });
+  const shown = parts.filter(({ count }) => count > 0);
+  return Array.from(Map.groupBy(shown, ({ text }) => text).values(), (same) => ({
     ...(same[0] as WavePart),
     count: same.reduce((sum, { count }) => sum + count, 0),
   }));

@@ -16,6 +16,7 @@ export function heldByView(reason: Reason, details: Details): HeldByView {
     figures: Object.fromEntries(
       Object.entries(figures).filter(([, value]) => typeof value === "number" || typeof value === "string"),
     ) as HeldByView["figures"],
+    ...(reason.kind === "approval" && reason.given.length > 0 && { approvedBy: [...reason.given] }),
     ...(checkAt !== undefined && { checkAt: formatTimestamp(checkAt) }),
     ...(partial && { partial }),
     words: joinSentences(reasonSentences(reason, details).slice(0, 1)),

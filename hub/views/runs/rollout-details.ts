@@ -4,13 +4,15 @@ import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import { runNumber } from "../../rollout/model/run-id.ts";
+import type { VersionAccounts } from "../bundles/version-accounts.ts";
 
 /** `runs` holds the runs of this rollout with their views, oldest first. */
 export function rolloutDetails(
   rollout: RolloutView,
   runs: readonly (readonly [run: AnyRun, view: RunView])[],
+  accounts: VersionAccounts,
 ): RolloutDetails {
-  return { ...rollout, runs: runs.map(([run, view]) => runSummary(run, view)).toReversed() };
+  return { ...rollout, runs: runs.map(([run, view]) => runSummary(run, view, accounts)).toReversed() };
 }
 
 /** The runs of a rollout are numbered from 1, so a gap shows that the retention has deleted one. */
@@ -24,7 +26,7 @@ export function runDetails(run: AnyRun, view: RunView): RunDetails {
   return { ...view, ...originOf(run, view) };
 }
 
-function runSummary(run: AnyRun, view: RunView): RunSummary {
+function runSummary(run: AnyRun, view: RunView, accounts: VersionAccounts): RunSummary {
   const { id, version, digest, back, startedAt, phase, since, wave, words, verbs } = view;
   const counts: RunSummary["counts"] = {};
   for (const [outcome, sites] of view.waves.flatMap((each) => Object.entries(each.counts) as [SiteOutcome, number][])) {
@@ -45,18 +47,19 @@ function runSummary(run: AnyRun, view: RunView): RunSummary {
     verbs,
     ...originOf(run, view),
     counts,
-    ...resultOf(run),
+    ...resultOf(run, accounts),
   };
 }
 
 /** A run can fail, be resumed and then complete, so the latest milestone decides the result. */
-export function resultOf({ phase, revert, milestones = {} }: AnyRun): Pick<RunSummary, "result"> {
-  const [result] = (["reverted", "completed", "failed"] as const)
+export function resultOf(run: AnyRun, accounts: VersionAccounts): Pick<RunSummary, "result"> {
+  const { phase, milestones = {} } = run;
+  if (phase.kind !== "superseded") return {};
+  if (accounts.isReverted(run)) return { result: "reverted" };
+  const [result] = (["completed", "failed"] as const)
     .filter((name) => milestones[name] !== undefined)
     .toSorted((a, b) => (milestones[b] ?? 0) - (milestones[a] ?? 0));
-  if (phase.kind !== "superseded" || result === undefined) return {};
-  // A revert in Git reverts and supersedes a run at once, which leaves no milestone.
-  return { result: result === "completed" && revert !== undefined ? "reverted" : result };
+  return result === undefined ? {} : { result };
 }
 
 function originOf({ commit, startedBy, reason, approvals }: AnyRun, { waves }: RunView) {

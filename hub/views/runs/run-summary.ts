@@ -4,6 +4,7 @@ import type { RunStatus } from "../../../shared/api/run-status.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { healthOfState } from "../../../shared/findings/site-state.ts";
 import { hasNotStarted } from "../../../shared/texts/code-text.ts";
+import { stopText } from "../../../shared/texts/fate-text.ts";
 import { targetName } from "../../../shared/texts/labels.ts";
 import { countHealth, type Health, isBroken, sitesOf } from "../../../shared/texts/site-health.ts";
 import { commitsOf, versionKey } from "../../fleet/commits.ts";
@@ -27,6 +28,7 @@ import {
   type Sentence,
 } from "../../rollout/status/sentences.ts";
 import { stepForTakeovers } from "../../rollout/status/wait-reasons.ts";
+import { fateView, VersionAccounts, versionAccounts } from "../bundles/version-accounts.ts";
 import { forbidsLogs, getsOtherValuesOnResume } from "../bundles/version-traits.ts";
 import { crashesOfRun, crashViews } from "../failures/crash-views.ts";
 import { fleetContext } from "../findings/detector.ts";
@@ -52,6 +54,7 @@ type RunSummary = Pick<
 export interface FleetFacts extends ForecastFacts, Pick<Snapshot, "bundles" | "rollouts"> {
   /** Maps short digests to version names. */
   versions: ReadonlyMap<string, string>;
+  accounts: VersionAccounts;
   crashes: readonly CrashesView[];
   /** Returns null for a site that is retired or has left the fleet. */
   healthOf(site: string): Health | null;
@@ -67,6 +70,7 @@ export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | 
     ...snapshot,
     members,
     versions: context.versions,
+    accounts: versionAccounts(snapshot),
     crashes: crashViews(snapshot),
     healthOf: (site) => {
       let health = known.get(site);
@@ -95,7 +99,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   const pausing = crashes.find(({ pausedRuns }) => pausedRuns.includes(run.id));
   const sentences = finishSentences([
     ...(run.superseded !== undefined && run.abort === undefined
-      ? [describeSuperseded(run)]
+      ? [describeSuperseded(run, fleet.accounts)]
       : statusSentences({ status, heldBy }, details)),
     ...(first && blamesVersion(first) ? recoveredSites(first, status, run, fleet) : []),
     ...crashes.map((each) => each !== pausing && each.verdict !== "watched" && each.title),
@@ -150,16 +154,11 @@ function describeRevertInGit(run: Run, { runs }: FleetFacts): Sentence {
 }
 
 /** A run of site records stays the last one, even if the version is reverted afterwards. */
-function describeLaterRevert(run: Run, { runs, members }: FleetFacts): Sentence {
-  if (!keepsVersions(run) || isFinal(run)) return null;
-  const ofFile = runs.findLast((seen) => seen.run.rollout === run.rollout && !keepsVersions(seen.run))?.run;
-  if (ofFile?.revert === undefined || ofFile.revert.at < run.startedAt) return null;
-  const { bundle, digest } = ofFile.target;
-  const keeping = [...run.sites].filter(([id]) => {
-    const member = members.get(id);
-    return member !== undefined && itemOf(member.site, bundle)?.digest === shortenDigest(digest);
-  });
-  return `Since this run began, ${describeStop(ofFile)}. It now runs at ${sitesOf(keeping.length, run.sites.size)}`;
+function describeLaterRevert(run: Run, { accounts }: FleetFacts): Sentence {
+  const fate = keepsVersions(run) && !isFinal(run) ? accounts.fateOf(run) : undefined;
+  if (fate?.run.revert === undefined || fate.run.revert.at < run.startedAt) return null;
+  const keeping = accounts.sitesOf(run.target.bundle, run.target.digest).filter(({ id }) => run.sites.has(id));
+  return `Since this run began, ${describeStop(fate.run)}. It now runs at ${sitesOf(keeping.length, run.sites.size)}`;
 }
 
 function rollbackProgress({ sites }: Run): Sentence {
@@ -240,7 +239,7 @@ export function runHealth({ sites }: Run, fleet: FleetFacts): HealthCounts {
 }
 
 /** Every old run is superseded in the end, so the text first says how the run had ended. */
-export function describeSuperseded(run: AnyRun): string {
+export function describeSuperseded(run: AnyRun, accounts: VersionAccounts): string {
   const { revert, milestones, pauses, superseded } = run;
   if (revert !== undefined) {
     return joinSentences([
@@ -254,7 +253,14 @@ export function describeSuperseded(run: AnyRun): string {
     milestones?.completed !== undefined && "Completed",
     failure && `Paused ${describePause(failure, { partial: true })}`,
     describeSuccessor(superseded?.by),
+    describeRevertOfVersion(run, accounts),
   ]);
+}
+
+/** A revert also reverts the versions that it passes, but only the last run records it. */
+function describeRevertOfVersion(run: AnyRun, accounts: VersionAccounts): Sentence {
+  const fate = accounts.isReverted(run) ? accounts.fateOf(run) : undefined;
+  return fate !== undefined && `Later, ${targetName(run.target)} was reverted ${stopText(fateView(fate))}`;
 }
 
 /** Returns what a person should do next, or null if there is no advice to add. */

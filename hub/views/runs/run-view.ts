@@ -7,7 +7,8 @@ import type { FleetMember } from "../../fleet/site.ts";
 import type { Preview } from "../../preview/preview.ts";
 import { siteState, valuesSince } from "../../rollout/facts/evidence.ts";
 import { type AnyRun, type ArchivedRun, countedWaves } from "../../rollout/model/archived-run.ts";
-import { hasPause, isFinal, type Run } from "../../rollout/model/run.ts";
+import { keepsVersions } from "../../rollout/model/purpose.ts";
+import { hasPause, isFinal, isStopped, type Run } from "../../rollout/model/run.ts";
 import { approvalsFor } from "../../rollout/requests/approvals.ts";
 import { finalStatus, phaseSince } from "../../rollout/status/phase.ts";
 import { judgeRun } from "../../rollout/status/reasons.ts";
@@ -46,10 +47,13 @@ function viewWith(
   const { run, openWave, verbs, preview, blockers } = snapshot;
   const noteOf: NoteOf = isFinal(run) ? () => ({}) : siteNotes(run.target.bundle, fleet);
   const outlook = withNotes(snapshot, noteOf);
-  const waves = wavesOf(snapshot, noteOf);
+  const running = fleet.accounts.sitesOf(run.target.bundle, run.target.digest).filter(({ id }) => run.sites.has(id));
+  const waves = wavesOf(snapshot, noteOf, running);
   const inCommon = failureTraits(run, members);
   return {
-    ...headOf(run),
+    ...headOf(run, fleet),
+    ...(run.phase.kind === "superseded" && !keepsVersions(run) && { running: running.length }),
+    ...(snapshot.isPartial && { isPartial: true }),
     wave: openWave === null ? null : (run.plan.waves[openWave]?.name ?? null),
     step: run.phase.kind === "rolling" ? run.phase.step : null,
     waves,
@@ -76,7 +80,7 @@ export function runViewForStatus(snapshot: RunSnapshot, fleet: FleetFacts): RunV
   if (!isFinished(run)) return viewWith(snapshot, fleet, {});
   if (run.phase.kind !== "completed" || status.kind !== "completed") return runView(snapshot, fleet);
   return {
-    ...headOf(run),
+    ...headOf(run, fleet),
     ...WITHOUT_DETAILS,
     ...fieldsOfStatus(status),
     words: describeStatus(snapshot),
@@ -85,13 +89,14 @@ export function runViewForStatus(snapshot: RunSnapshot, fleet: FleetFacts): RunV
 }
 
 /** The view of an archived run has the counts of its waves, but no lists of sites. */
-export function archivedRunView(run: ArchivedRun): RunView {
+export function archivedRunView(run: ArchivedRun, fleet: FleetFacts): RunView {
   const status = finalStatus(run);
   return {
-    ...headOf(run),
+    ...headOf(run, fleet),
     ...WITHOUT_DETAILS,
     waves: run.waves.map((wave, index) => ({ ...wave, state: stateOf(run, null, index, wave.counts), sites: [] })),
-    words: status.kind === "superseded" ? describeSuperseded(run) : describeStatus({ status, heldBy: [] }),
+    words:
+      status.kind === "superseded" ? describeSuperseded(run, fleet.accounts) : describeStatus({ status, heldBy: [] }),
   };
 }
 
@@ -107,6 +112,7 @@ function fieldsOfStatus(status: RunStatus): FieldsOfStatus {
 
 function headOf(
   run: AnyRun,
+  { accounts }: FleetFacts,
 ): RevertFacts &
   Pick<RunView, "id" | "version" | "digest" | "values" | "startedAt" | "phase" | "since" | "wasReverted"> {
   return {
@@ -118,7 +124,7 @@ function headOf(
     startedAt: formatTimestamp(run.startedAt),
     phase: run.phase.kind,
     since: formatTimestamp(phaseSince(run)),
-    ...(run.phase.kind === "superseded" && run.revert !== undefined && { wasReverted: true }),
+    ...(run.phase.kind === "superseded" && accounts.isReverted(run) && { wasReverted: true }),
   };
 }
 
@@ -152,7 +158,15 @@ function suspendedSites({ sites, target }: Run, members: ReadonlyMap<string, Fle
   return found;
 }
 
-function wavesOf({ run, openWave }: RunSnapshot, noteOf: NoteOf): WaveView[] {
+/** A site waits with these outcomes if new values have made it lose its result. */
+const WAITING: ReadonlySet<string> = new Set(["pending", "held", "deferred"]);
+
+/** `running` has the sites of the run that report its version. */
+function wavesOf({ run, openWave }: RunSnapshot, noteOf: NoteOf, running: readonly FleetMember[]): WaveView[] {
+  const bringsContent = run.keepsContent === undefined && !keepsVersions(run) && !isStopped(run) && !isFinal(run);
+  const waiting = (bringsContent ? running : [])
+    .flatMap(({ id }) => run.sites.get(id) ?? [])
+    .filter(({ outcome }) => WAITING.has(outcome));
   const sites: WaveView["sites"][] = run.plan.waves.map(() => []);
   // Many sites change in the same second, and each text of a time would be larger than its entry.
   const times = new Map<number, string>();
@@ -165,6 +179,7 @@ function wavesOf({ run, openWave }: RunSnapshot, noteOf: NoteOf): WaveView[] {
   return countedWaves(run).map(({ name, soakSeconds, success, counts }, index) => {
     const state = stateOf(run, openWave, index, counts);
     const { needed: approvals } = approvalsFor(run, index + 1);
+    const haveVersion = waiting.filter(({ wave }) => wave === index).length;
     return {
       name,
       state,
@@ -172,6 +187,7 @@ function wavesOf({ run, openWave }: RunSnapshot, noteOf: NoteOf): WaveView[] {
       success,
       ...(approvals > 0 && { approvals }),
       counts,
+      ...(haveVersion > 0 && { haveVersion }),
       sites: sites[index] ?? [],
     };
   });

@@ -1,5 +1,4 @@
 import type { RunStatus } from "../../../shared/api/run-status.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { isHealthy, isSettled } from "../../../shared/messages/report.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { isOrAre } from "../../../shared/texts/site-health.ts";
@@ -12,6 +11,7 @@ import type { Reason } from "../../rollout/model/reason.ts";
 import type { Run } from "../../rollout/model/run.ts";
 import { isPausedByFailures } from "../../rollout/status/reasons.ts";
 import { aboutSites, type Sentence } from "../../rollout/status/sentences.ts";
+import { VersionAccounts } from "../bundles/version-accounts.ts";
 import type { RunSnapshot } from "../snapshot.ts";
 
 /** These sentences add to the status of a run what only the reports of its sites can tell. */
@@ -38,15 +38,14 @@ export function interruptedSoak(status: RunStatus, run: Run, members: Fleet, now
 /** Whoever decides about a failed version must know how far other rollouts have taken it. */
 export function reachOfVersion(
   { run, blockers = [] }: RunSnapshot,
-  { members, healthOf }: { members: Fleet; healthOf(site: string): string | null },
+  { accounts, healthOf }: { accounts: VersionAccounts; healthOf(site: string): string | null },
 ): Sentence {
   const hasFailed = isPausedByFailures(run) || blockers.some(({ kind }) => kind === "elsewhere");
   if (run.phase.kind !== "paused" || !hasFailed || isAboutRecords(run)) return null;
   const { bundle, version, digest } = run.target;
-  const sites = [...members.values()].filter(
-    ({ site, retired }) => !retired && itemOf(site, bundle)?.digest === shortenDigest(digest),
-  );
+  const sites = accounts.sitesOf(bundle, digest);
   if (sites.every(({ id }) => run.sites.has(id))) return null;
   const offline = sites.filter(({ id }) => healthOf(id) === "offline").length;
-  return `In all rollouts, ${version} runs at ${formatCount(sites.length, "site")}${offline === 0 ? "" : `, of which ${offline} ${isOrAre(offline)} offline`}`;
+  const where = accounts.isPartial(bundle) ? "Among the sites of your role" : "In all rollouts";
+  return `${where}, ${version} runs at ${formatCount(sites.length, "site")}${offline === 0 ? "" : `, of which ${offline} ${isOrAre(offline)} offline`}`;
 }

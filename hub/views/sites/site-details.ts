@@ -1,6 +1,6 @@
 import type { SiteDetails, SiteRow } from "../../../shared/api/site.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { durationMs, formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { actionRefusal } from "../../../shared/messages/action-refusal.ts";
 import { SITE_VERBS } from "../../../shared/run-verbs.ts";
 import { isMoving } from "../../../shared/texts/site-health.ts";
@@ -43,6 +43,7 @@ export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
       ...bundle,
       lastFailure: lastFailure(events, bundle.bundle, known, member),
       ...withoutLogs(bundle, facts),
+      ...withoutRepairs(bundle, facts),
       ...actionsOf(bundle, facts),
       ...(bundle.state === "committed" &&
         commitsOf(member.site, bundle.bundle).length === 1 && { isFirstVersion: true }),
@@ -71,6 +72,17 @@ function withoutLogs({ bundle, digest, failed }: SiteRow["bundles"][number], { b
     return short === digest || short === failed?.digest ? [short] : [];
   });
   return digests.length === 0 ? {} : { withoutLogs: digests };
+}
+
+function withoutRepairs({ bundle, digest }: SiteRow["bundles"][number], { bundles, member }: SiteFacts) {
+  const versions = [...(bundles.get(bundle)?.values() ?? [])];
+  const version = versions.find((each) => each.kind === "accepted" && shortenDigest(each.digest) === digest);
+  if (version?.kind !== "accepted" || version.repair === undefined) return {};
+  const allowed = version.repair !== null && matchesLabels(version.repair.sites, member.labels) ? version.repair : null;
+  const forbidden: ("restart" | "suspend")[] = [];
+  if (allowed?.restart !== true) forbidden.push("restart");
+  if (durationMs(allowed?.suspendAtMost ?? "0") === 0) forbidden.push("suspend");
+  return forbidden.length === 0 ? {} : { withoutRepairs: forbidden };
 }
 
 function actionsOf(running: SiteRow["bundles"][number], { bundles, member }: SiteFacts) {

@@ -30,6 +30,8 @@ import { bundleNames, siteContext, siteView } from "./site-view.ts";
 
 export interface SiteQuery extends SiteFilter {
   selector: LabelSelector;
+  /** Holds the ids of the sites that a search has found. */
+  found?: ReadonlySet<string> | undefined;
   /** Selects the sites with this id or display name. */
   name?: string | undefined;
   /** Selects the sites that run this bundle or should. With `version`, they must be running it. */
@@ -62,6 +64,7 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
   const hasBundle = bundleFilter(context, query);
   const hasImage = imageFilter(snapshot, query);
   const found = snapshot.members
+    .filter(({ id }) => query.found?.has(id) ?? true)
     .filter(({ id, description = {} }) => name === undefined || id === name || hasName(description, name))
     .filter((member) => matchesLabels(selector, member.labels) && hasBundle(member) && hasImage(member))
     .map((member): Found => ({ member, ...siteFindings(member, context) }))

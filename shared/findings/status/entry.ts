@@ -4,7 +4,7 @@ import type { FindingView } from "../../api/finding.ts";
 import type { FleetView } from "../../api/fleet.ts";
 import type { Period, Statement, StatusEntry } from "../../api/status.ts";
 import { formatDuration } from "../../texts/labels.ts";
-import { excludedApprover } from "../../texts/verdict.ts";
+import { decisiveReason, excludedApprover } from "../../texts/verdict.ts";
 import { type Card, cardOf } from "../cards.ts";
 import type { Overview, Step } from "../cause.ts";
 import { staysText } from "../site-causes.ts";
@@ -82,6 +82,7 @@ function stepOf(step: Step, { runs }: Overview): StatusEntry["steps"] {
       verb: step.verb,
       run: { id: run.id, rollout: run.rollout },
       notBy: step.verb === "approve" ? excludedApprover(run) : undefined,
+      approvedBy: step.verb === "approve" ? decisiveReason(run, "approval")?.approvedBy : undefined,
     }));
 }
 

@@ -40,7 +40,7 @@ function stageOf(file: RolloutView, run: RunView | undefined, now: number): Stag
     state === "rolling" || state === "waiting" ? [run.opensAt, run.forecast?.nextWave?.at, run.forecast?.end] : [];
   return {
     rollout,
-    version: isComplete && run.recordsOnly ? run.version : runVersion(run),
+    version: run.recordsOnly ? run.version : runVersion(run),
     state,
     since: run.since,
     nextAt: times.flatMap((at) => (at && Date.parse(at) > now ? at : [])).toSorted()[0],

@@ -3,11 +3,13 @@
  * overlap. The person types commands that the output advises. The checks know only what the person
  * did, what the commands printed, and what the clusters hold.
  */
+
 import { expect } from "vitest";
 import type { BundleRevertView } from "../../../shared/api/bundle-revert.ts";
 import type { Site } from "../../lab/demo/stage.ts";
 import { Random } from "../../sim/random.ts";
 import { waitFor } from "../../support/wait.ts";
+import { expectReverted, expectTrueSites } from "./accounts.ts";
 import type { Shops, Till } from "./shops.ts";
 
 const ACTIONS_PER_WEEK = 14;
@@ -50,6 +52,7 @@ export class Week {
     ];
     for (let count = 0; count < ACTIONS_PER_WEEK; count += 1) {
       await this.#random.pick(actions).call(this);
+      await expectTrueSites(this.#shops);
       await this.#followAdvice(
         await this.#type(this.#random.pick(["skerry fleet status", "skerry rollout status pos"])),
       );
@@ -169,6 +172,7 @@ export class Week {
       this.#promises.set(site, this.#promiseOf(view, site, before[index] as Till));
       if (!absent.has(site)) await this.#expectPromise(site);
     }
+    await expectReverted(this.#shops, view.versions, view.to);
     const again = JSON.parse(await operator.must(`${command} -o json 2>/dev/null`)) as BundleRevertView;
     expect(again.runs, "a repetition changes nothing").toEqual([]);
   }

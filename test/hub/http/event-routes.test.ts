@@ -1,5 +1,7 @@
 import { expect, it } from "vitest";
+import { eventPage } from "../../../hub/views/pages/event-page.ts";
 import { eventList } from "../../../shared/api/fleet.ts";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { NOW } from "../views/sample.ts";
 import { ScriptedHub } from "./hub.ts";
 import { serveApi } from "./serve.ts";
@@ -36,4 +38,29 @@ it("finds what a person did long ago", async () => {
   for (const { event } of hub.stored.slice(1)) delete event.who;
   const { read } = await serveApi(hub);
   expect((await read(eventList, "/api/v1/events?who=ada&limit=1")).events[0]?.row).toBe(1);
+});
+
+it("skips the events after `until` without reading them", async () => {
+  const hub = hubWith(5000);
+  const { events } = hub;
+  let rowsRead = 0;
+  hub.events = async (query) => {
+    const rows = await events.call(hub, query);
+    rowsRead += rows.length;
+    return rows;
+  };
+  const until = formatTimestamp(NOW - 4990 * MINUTE);
+  const list = await (await serveApi(hub)).read(eventList, `/api/v1/events?until=${until}&limit=3`);
+  expect([list.events.map(({ row }) => row), list.next]).toEqual([[9, 8, 7], 7]);
+  expect(rowsRead).toBeLessThan(30);
+});
+
+it("counts and finds the events of the whole period that the page names", async () => {
+  const hub = hubWith(3000);
+  for (const row of [2, 1500, 3000]) Object.assign(hub.stored[row - 1]?.event ?? {}, { kind: "reverted" });
+  const since = formatTimestamp(NOW - 7 * 1440 * MINUTE);
+  for (const filter of [{ kind: "reverted" }, { find: "rolled back" }]) {
+    const { events, counts, countedSince } = await eventPage(hub, { since, ...filter });
+    expect([events.map(({ row }) => row), counts.reverted, countedSince]).toEqual([[3000, 1500, 2], 3, undefined]);
+  }
 });

@@ -18,6 +18,7 @@ const UI_PATHS = [
   ...PAGES.map((part) => `/api/ui/changes?part=${part}`),
   "/api/ui/sites?find=merger",
   "/api/ui/sites.csv",
+  "/api/ui/events",
   "/api/ui/names?ids=s-1,s-2",
   "/api/ui/fleet-verbs",
   "/api/ui/unfinished",
@@ -91,6 +92,7 @@ test.each(["record", "scope"])("no answer names a bundle that the %s keeps from 
       .replace("sites/{id}", "sites/s-1")
       .replace("{name}", "BUNDLE")
       .replace("{id}", "BUNDLE-1")
+      .replace("bundles/BUNDLE/changes", "$&?from=1.0.0&to=1.0.0")
       .replace(/\/preview$/, `$&?file=${encodeURIComponent(DRAFT)}`),
   );
   const secretsFor = async (customer: string): Promise<Record<string, string[]>> => {

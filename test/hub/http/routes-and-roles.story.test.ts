@@ -91,6 +91,7 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   "GET /api/v1/sites/:id": { path: "/api/v1/sites/s-2", answers: [200, 200, 200, 200, 200, 200, 404] },
   "GET /api/v1/bundles": { answers: 200 },
   "GET /api/v1/bundles/:name": { path: "/api/v1/bundles/pos", answers: 200 },
+  "GET /api/v1/bundles/:name/changes": { path: "/api/v1/bundles/pos/changes?from=0.1.0&to=0.2.0", answers: 404 },
   "GET /api/v1/bundles/:name/revert": {
     path: "/api/v1/bundles/pos/revert",
     answers: [200, 200, 200, 200, 200, 200, 404],
@@ -119,6 +120,7 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   "GET /api/ui/names": { answers: 200 },
   "GET /api/ui/fleet-verbs": { answers: 200 },
   "GET /api/ui/unfinished": { answers: 200 },
+  "GET /api/ui/events": { answers: 200 },
   "GET /api/ui/sites": { answers: 200 },
   "GET /api/ui/sites.csv": { answers: 200 },
   "GET /api/ui/rollouts/:name/runs/:run": {

@@ -49,12 +49,10 @@ async function serve() {
   const writer = new RepositoryMirror({ folder: mirror, source, log: quiet });
   await writer.update(state);
   await writer.stop();
-  const milestones: Run["milestones"][] = [{ completed: 1 }, { failed: 2 }];
+  const results: Partial<Run>[] = [{ stage: { kind: "completed", at: 1 } }, { milestones: { failed: 2 } }];
   const runs = VERSIONS.map(({ digest }, index) => {
     const target = { ...targetOf(index), digest, pair: [1, index + 1] as [number, number] };
-    return seen(
-      runOf({ "s-1": [0, "pending"] }, { id: `pos-${index + 1}`, target, milestones: milestones[index] ?? {} }),
-    );
+    return seen(runOf({ "s-1": [0, "pending"] }, { id: `pos-${index + 1}`, target, ...results[index] }));
   });
   const item = { digest: shortDigest(0), failed: { digest: shortDigest(2), code: "unhealthy" } } as const;
   const members = [siteOf("s-1", item, { labels: { ring: "lab" } }), siteOf("s-2", item)];
@@ -111,4 +109,14 @@ test("a site names its versions that allow no logs there", async () => {
     [shortDigest(0)],
     [shortDigest(0), shortDigest(2)],
   ]);
+});
+
+test("any two versions can be compared, with new objects in full and without Secrets", async () => {
+  const { read } = await serve();
+  const changes = await read(runChanges, "/api/v1/bundles/pos/changes?from=1.2.0&to=1.0.0");
+  expect(changes.content?.objects.find(({ object }) => object === "v1 ConfigMap shop/old")).toMatchObject({
+    action: "create",
+    text: expect.stringContaining("name: old"),
+  });
+  expect(JSON.stringify([changes, await read(runChanges, pathOf(1))])).not.toMatch(/b2xk|bmV3/);
 });

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { StoredEvent } from "../../../hub/store/store.ts";
-import { bundleHistory, VersionLog } from "../../../hub/views/bundles/bundle-history.ts";
+import { bundleHistory } from "../../../hub/views/bundles/bundle-history.ts";
+import { VersionLog } from "../../../hub/views/bundles/version-log.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { EventKind } from "../../../shared/messages/event.ts";
 import { digestOf, targetOf } from "../rollout/samples.ts";
@@ -31,10 +32,11 @@ function hubWithEvents() {
       const event = { number: rows.length + 1, at: formatTimestamp(at), kind, bundle: "pos", digest: short(version) };
       rows.push({ row: rows.length + 1, site, at: storedAt, event });
     },
+    log,
     rowsRead: () => rowsRead,
     /** Each line has the minute, and the sites on 1.1.0 and on 1.2.0. */
     chart: async (visible = members) => {
-      const { times, versions } = bundleHistory(RUNS, visible, await log.changesOf("pos"));
+      const { times, versions } = bundleHistory(RUNS, visible, await log.changesOf("pos"), () => false);
       return times.map((time, index) => [
         (Date.parse(time) - START) / 60_000,
         ...versions.map(({ sites }) => sites[index]),
@@ -85,4 +87,16 @@ test("a site without events counts since its report says, and old events are rea
   hub.add("s-1", "reverted", 1, minute(21));
   expect((await hub.chart()).map(([, , bad]) => bad)).toEqual([0, 1, 0]);
   expect(hub.rowsRead()).toBeLessThan(2 * 3_500);
+});
+
+test("the first chart after a start reads only the newest events, and later ones complete it", async () => {
+  const hub = hubWithEvents();
+  hub.add("s-1", "applying", 2, minute(2));
+  hub.add("s-1", "reverted", 1, minute(3));
+  for (let count = 0; count < 25_000; count += 1) hub.add("s-2", "drift", 1, minute(4));
+  expect(await hub.chart()).toEqual([[1, 2, 0]]);
+  expect([hub.rowsRead(), hub.log.readSince]).toEqual([10_000, minute(4)]);
+  await hub.chart();
+  expect((await hub.chart()).map(([, , bad]) => bad)).toEqual([0, 1, 0]);
+  expect(hub.log.readSince).toBeNull();
 });

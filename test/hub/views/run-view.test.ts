@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
-import { bundleHistory } from "../../../hub/views/bundles/bundle-history.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { sampleOf } from "../rollout/samples.ts";
@@ -30,15 +29,6 @@ test.each([
   const status = { kind: "completed", healthy: 0, of: 1, behind: sampleOf("verifying", "s-1") } as const;
   const runs = [seen(run, status)];
   expect(fleetView(snapshotOf({ members, runs })).runs[0]?.words).toContain(words);
-});
-
-test.each([
-  [{ failed: 1 }, true],
-  [{ failed: 1, completed: 2 }, undefined],
-  [{ completed: 2, reverted: 3 }, true],
-])("the plot marks a version whose run had %o as failed: %s", (milestones, hasFailed) => {
-  const run = runOf({ "s-1": [0, "succeeded"] }, { milestones, phase: { kind: "completed", at: NOW } });
-  expect(bundleHistory([run], [], new Map()).versions[0]?.hasFailed).toBe(hasFailed);
 });
 
 test.each([

@@ -2,6 +2,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import type { CliContext } from "../../../cli/context.ts";
 import { printSites } from "../../../cli/inspect/site-table.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
+import { versionAccounts } from "../../../hub/views/bundles/version-accounts.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { resultOf } from "../../../hub/views/runs/rollout-details.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
@@ -27,7 +28,7 @@ test("a `git revert` does not call the file unusable", async () => {
   for (const version of ["1.1.0", "1.0.0"]) await lab.release(version);
   expect(lab.view("pos-2")?.words).toMatch(/^Reverted because the file was reverted to 1.0.0. .* is pos-3.$/);
   expect((await lab.notices()).join()).not.toContain("cannot be used");
-  expect(resultOf(lab.run("pos-2").run)).toEqual({ result: "reverted" });
+  expect(resultOf(lab.run("pos-2").run, versionAccounts(lab.hub.read()))).toEqual({ result: "reverted" });
 });
 
 test("sites that a floor keeps above the file's version are not counted as rolled back", async () => {

@@ -203,7 +203,7 @@ test("a commit of main has the title of what it merges, and the causes that it n
   const source = open();
   expect((await source.versions(await headOf(source, "main"))).map(({ links }) => links)).toEqual([
     { causes: [["pos", request]] },
-    { merged, title: "Print the VAT", causes: [] },
+    { merged, title: "Print the VAT", causes: [], body: "Print the VAT" },
     { merged, title: "Round the prices", causes: [] },
     undefined,
   ]);

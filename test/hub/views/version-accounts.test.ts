@@ -1,0 +1,84 @@
+import { expect, test } from "vitest";
+import { bundleDetails } from "../../../hub/views/bundles/bundle-details.ts";
+import { versionBefore } from "../../../hub/views/bundles/version-changes.ts";
+import { runViews } from "../../../hub/views/fleet/fleet-view.ts";
+import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
+import { allRuns, type HubPort } from "../../../hub/views/snapshot.ts";
+import type { RunView } from "../../../shared/api/fleet.ts";
+import { revertHeadline } from "../../../shared/texts/revert-text.ts";
+import { runHeadline } from "../../../shared/texts/run-headline.ts";
+import { ShopLab, SOAKING } from "./shop-lab.ts";
+
+/** Each line has a version, what became of it, and the number of its sites. */
+function accounts(hub: HubPort): string[] {
+  const versions = bundleDetails("pos", hub.read(), new Map())?.versions ?? [];
+  return versions.flatMap(({ version, rollouts = [], sites }) =>
+    rollouts.map(({ state, who }) => `${version} ${state}${who === undefined ? "" : ` by ${who}`} ${sites.count}`),
+  );
+}
+
+function baseOfLastRun(lab: ShopLab): string | undefined {
+  const snapshot = lab.hub.read();
+  const last = snapshot.runs.at(-1);
+  return last && versionBefore(last.run, snapshot)?.version;
+}
+
+async function revertTo(lab: ShopLab, to: string): Promise<void> {
+  await lab.hub.revert({ bundle: "pos", to, who: "ada", reason: "wrong prices" });
+  await lab.pass(10);
+}
+
+test("a version is rolling, replaced, stable and outdated in turn", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", SOAKING);
+  expect(accounts(lab.hub)).toEqual(["1.1.0 rolling 1", "1.0.0 stable 3"]);
+  await lab.release("1.2.0");
+  expect(accounts(lab.hub)).toEqual(["1.2.0 stable 4", "1.1.0 replaced 0", "1.0.0 outdated 0"]);
+  expect(baseOfLastRun(lab)).toBe("1.0.0");
+  await lab.release("1.3.0", SOAKING);
+  await lab.ask("abort", "pos-4");
+  expect(accounts(lab.hub)[0]).toMatch(/^1.3.0 aborted by \w+ 1$/);
+  expect(baseOfLastRun(lab)).toBe("1.2.0");
+});
+
+test("a revert marks each version that it passes, also in the runs of these versions", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0");
+  await lab.release("1.2.0");
+  await revertTo(lab, "1.0.0");
+  const expected = ["1.2.0 reverted by ada 0", "1.1.0 reverted by ada 0", "1.0.0 stable 4"];
+  expect(accounts(lab.hub)).toEqual(expected);
+  const chart = bundleDetails("pos", lab.hub.read(), new Map())?.history.versions;
+  expect(chart?.map(({ hasFailed }) => hasFailed)).toEqual([undefined, true, true]);
+  expect(lab.view("pos-2")).toMatchObject({
+    wasReverted: true,
+    words: expect.stringContaining("Later, 1.1.0 was reverted by ada: wrong prices"),
+  });
+
+  await lab.release("1.3.0");
+  expect(baseOfLastRun(lab)).toBe("1.0.0");
+  expect(revertHeadline({ ...lab.hub.previewRevert({ bundle: "pos" }), git: null })).toBe(
+    "This reverts pos 1.3.0 to 1.0.0 in rollout pos.",
+  );
+});
+
+test("sites that a person has rolled back have not failed, also after the next release", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0");
+  await revertTo(lab, "1.0.0");
+  await lab.release("1.2.0");
+  const snapshot = await lab.hub.readWithArchived(({ id }) => id === "pos-2");
+  const run = runViews(allRuns(snapshot), snapshot).find(({ id }) => id === "pos-2") as RunView;
+  expect(runHeadline(run)).toEqual({ text: "1.1.0 was reverted, and now runs at 0 of 4 sites.", tone: "warn" });
+});
+
+test("a limited role gets the same fates, and counts that say that they are partial", async () => {
+  const lab = await ShopLab.running();
+  for (const version of ["1.1.0", "1.2.0", "1.3.0"]) await lab.release(version);
+  await revertTo(lab, "1.1.0");
+  const { labels = {} } = lab.hub.read().members[0] ?? {};
+  const limited = limitedHub(lab.hub, [{ roles: ["viewer"], sites: labels }]);
+  const withoutCounts = (lines: string[]) => lines.map((line) => line.replace(/ \d+$/, ""));
+  expect(withoutCounts(accounts(limited))).toEqual(withoutCounts(accounts(lab.hub)));
+  expect(bundleDetails("pos", limited.read(), new Map())?.isPartial).toBe(true);
+});
