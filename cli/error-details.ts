@@ -10,7 +10,7 @@ export function withDetails<T>(error: T, changes: { message?: string; where?: st
 
 /** Formats an error. A key that is unknown here may come from a colleague with a newer release. */
 export function explainError(error: unknown): string {
-  const isUnknownKey = error instanceof AppError && error.code === "schema" && error.message.startsWith("unknown key ");
+  const isUnknownKey = error instanceof AppError && error.code === "schema" && error.subcode === "unknown-key";
   const line = formatError(error);
   if (!isUnknownKey) return line;
   return `${line}${line.endsWith("?") ? "" : "."} If the key is from a newer skerry than ${VERSION}, upgrade.`;

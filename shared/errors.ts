@@ -54,11 +54,15 @@ export type FailureCode = (typeof FAILURE_CODES)[number];
 export type ErrorCode = RefusalCode | FailureCode;
 export const ERROR_CODES = [...REFUSAL_CODES, ...FAILURE_CODES] as const;
 
+/** Tells apart errors of one code that the program treats differently. People never see it. */
+export type ErrorSubcode = "access-denied" | "stalled" | "no-tls" | "untrusted" | "unknown-key";
+
 export interface ErrorDetails {
   /** The location of the problem, such as `rollouts/pos.yaml:7` or `bundle.json /scope/0/sites`. */
   where?: string | undefined;
   /** Tells the user how to solve the problem, as an instruction. */
   fix?: string | undefined;
+  subcode?: ErrorSubcode | undefined;
   cause?: unknown;
   /** The individual errors, if this error summarises several. */
   errors?: readonly AppError[];
@@ -68,6 +72,8 @@ export class AppError extends Error {
   readonly code: ErrorCode;
   readonly where: string | undefined;
   readonly fix: string | undefined;
+  /** An error that wraps another one keeps the subcode of its cause. */
+  readonly subcode: ErrorSubcode | undefined;
   readonly errors: readonly AppError[];
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
@@ -76,8 +82,13 @@ export class AppError extends Error {
     this.code = code;
     this.where = details.where;
     this.fix = details.fix;
+    this.subcode = details.subcode ?? subcodeOf(details.cause);
     this.errors = details.errors ?? [];
   }
+}
+
+export function subcodeOf(error: unknown): ErrorSubcode | undefined {
+  return error instanceof AppError ? error.subcode : undefined;
 }
 
 const refusalCodes: ReadonlySet<string> = new Set(REFUSAL_CODES);

@@ -1,4 +1,4 @@
-import { AppError } from "../../shared/errors.ts";
+import { subcodeOf } from "../../shared/errors.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
 import { retryAfterOf } from "../../shared/http/retry-after.ts";
 import { repositoryOf } from "../../shared/images/image-layout.ts";
@@ -64,7 +64,7 @@ async function probe(origin: string, connector: SiteConnector): Promise<{ answer
   } catch (error) {
     // An untrusted certificate counts as an answer, because the node may trust an authority that
     // the agent does not know.
-    const isUntrusted = error instanceof AppError && error.message.includes("certificate is not trusted");
+    const isUntrusted = subcodeOf(error) === "untrusted";
     return { answer: isUntrusted ? "answers" : "silent" };
   } finally {
     client?.close();

@@ -1,7 +1,6 @@
 import { isWriteRefused } from "../../shared/database/sqlite.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import { AppError, type ErrorCode, formatError } from "../../shared/errors.ts";
-import { isAccessDenied } from "../../shared/http/http-client.ts";
+import { AppError, type ErrorCode, formatError, subcodeOf } from "../../shared/errors.ts";
 import { requestedWaitMs } from "../../shared/http/retry-after.ts";
 import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { Clock, Log, Random } from "../../shared/ports.ts";
@@ -256,7 +255,7 @@ export class Puller {
       const { message, code } =
         error instanceof AppError ? error : { message: String(error), code: "internal" as const };
       this.deps.log.debug({ source: source.address, words: formatError(error) }, "pull failed");
-      const deniedMs = isAccessDenied(message) ? Math.min(DENIED_WAIT_MS, this.deps.pollMs) : 0;
+      const deniedMs = subcodeOf(error) === "access-denied" ? Math.min(DENIED_WAIT_MS, this.deps.pollMs) : 0;
       this.markFailed(source, code, message, Math.max(deniedMs, requestedWaitMs(error)));
       return false;
     }

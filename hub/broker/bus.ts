@@ -1,3 +1,4 @@
+import type { RefusalCode } from "../../shared/errors.ts";
 import { type Credential } from "../../shared/files/follow-files.ts";
 
 /** The hub's interface to MQTT. The contract tests are in `test/contract/bus`. */
@@ -13,6 +14,13 @@ export interface Bus {
   close(): Promise<void>;
 }
 
+/** Something that the broker has refused. The default code is `sender`. */
+export interface Violation {
+  client: string;
+  code?: RefusalCode;
+  message: string;
+}
+
 export interface BusEvents {
   /**
    * Called for each message from a site. The broker acknowledges the message when the promise
@@ -21,7 +29,7 @@ export interface BusEvents {
    */
   onMessage(message: { topic: string; client: string; frame: Uint8Array }): Promise<void>;
   /** Called when a site broke a rule for topics or packet sizes, and its connection is closed. */
-  onViolation(violation: { client: string; message: string }): void;
+  onViolation(violation: Violation): void;
 }
 
 /** Says whether sites use the external broker. */

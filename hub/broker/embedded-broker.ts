@@ -1,7 +1,7 @@
 import type { EventEmitter } from "node:events";
 import { createServer } from "node:net";
 import type { Duplex } from "node:stream";
-import type { AuthenticateError, Client, PublishPacket } from "aedes";
+import { Aedes, type AuthenticateError, type Client, type PublishPacket } from "aedes";
 import { AppError, formatError, type RefusalCode } from "../../shared/errors.ts";
 import "../../shared/messages/packet-numbers.ts";
 import {
@@ -20,10 +20,10 @@ import type { Bus, BusEvents, ConnectionProofs, SiteConnection } from "./bus.ts"
 import { Deliveries } from "./deliveries.ts";
 import { GuardedSocket } from "./guarded-socket.ts";
 import { keyedQueue } from "./keyed-queue.ts";
+import { NO_ROUTING } from "./no-routing.ts";
 import { OpenQuestion } from "./open-question.ts";
 import { SiteSubscriptions } from "./site-subscriptions.ts";
 import { connectViolation, publishViolation, siteFilter, subscribeViolation, UNKNOWN_SITE } from "./topic-rules.ts";
-import { UnroutedAedes } from "./unrouted-aedes.ts";
 
 export interface BrokerOptions {
   host: string;
@@ -138,7 +138,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     const sender = session.client === session.socket.remote ? "a client" : `site ${JSON.stringify(session.client)}`;
     const error = new AppError(code, `${sender} ${violation}`, { where: session.socket.remote });
     session.failed = true;
-    if (!closing) events.onViolation({ client: session.client, message: formatError(error) });
+    if (!closing) events.onViolation({ client: session.client, code, message: formatError(error) });
     return error;
   }
 
@@ -194,7 +194,8 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     done();
   }
 
-  const broker = new UnroutedAedes({
+  const broker = new Aedes({
+    mq: NO_ROUTING,
     heartbeatInterval: HEARTBEAT_MS,
     connectTimeout: options.connectTimeoutMs ?? 30_000,
     preConnect(client, packet, done) {
@@ -243,6 +244,8 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
       done(Object.assign(error, { returnCode }) satisfies AuthenticateError, false);
     },
     authorizePublish(client, packet, done) {
+      // aedes would keep a copy of a retained message, which nobody reads.
+      packet.retain = false;
       const session = sessionOf(client);
       // A site can be retired while it is connected.
       const violation = options.isKnownSite(session.client)

@@ -5,7 +5,7 @@ import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { BUILT_AT } from "../../shared/process/built-at.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
-import type { Bus, BusEvents } from "../broker/bus.ts";
+import type { Bus, BusEvents, Violation } from "../broker/bus.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
 import { missingAtStart } from "../fleet/gaps.ts";
 import { lastHeardAt, lostDecisions } from "../fleet/lost-decisions.ts";
@@ -305,8 +305,8 @@ export class Engine implements HubPort, BusEvents {
     return this.inbox.pushOpened(receiveMessage(message, { fleet, keysOf: (site) => this.state.keysOf(site) }));
   }
 
-  onViolation({ client, message }: { client: string; message: string }): void {
-    this.runInBackground(() => this.commit("breach", { notices: this.refusals.violation(client, message) }));
+  onViolation(violation: Violation): void {
+    this.runInBackground(() => this.commit("breach", { notices: this.refusals.violation(violation) }));
   }
 
   act(command: RunCommand): Promise<Run & Repeatable> {

@@ -1,6 +1,7 @@
-import { type AppError, ERROR_CODES, formatError } from "../../shared/errors.ts";
+import { type AppError, formatError } from "../../shared/errors.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";
+import type { Violation } from "../broker/bus.ts";
 import { notice } from "../store/notice.ts";
 import type { Notice } from "../store/store.ts";
 import { type EngineState } from "./engine-state.ts";
@@ -42,11 +43,7 @@ export class RefusalLog {
     this.reportedFiles = new Map([...refusals].map(([what, error]) => [what, formatError(error)]));
   }
 
-  /**
-   * Reports something that the broker refused. The broker's message may begin with an error code.
-   */
-  violation(client: string, message: string): Notice[] {
-    const code = ERROR_CODES.find((known) => message.startsWith(`${known}: `)) ?? "sender";
+  violation({ client, code = "sender", message }: Violation): Notice[] {
     return this.messageRefusals([{ client, code, message }]);
   }
 

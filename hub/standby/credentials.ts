@@ -4,8 +4,7 @@ import * as z from "zod/mini";
 export const credentials = z.object({
   /** The assign key, as `PublicKey.spki`. */
   assignKey: z.string(),
-  /** Hubs before 0.9.0 say this only in `tls`. */
-  hasBroker: z.optional(z.boolean()),
+  hasBroker: z.boolean(),
   /** This is null for a hub without TLS. */
   tls: z.nullable(
     z.object({

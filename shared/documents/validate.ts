@@ -5,6 +5,8 @@ import { AppError } from "../errors.ts";
 export interface ValidationIssue {
   path: string;
   message: string;
+  /** Is set if the fault is not in the value, but in whether its key is there. */
+  key?: "unknown" | "missing";
 }
 
 /** Throws `schema` if the value does not match the schema. */
@@ -32,35 +34,36 @@ export function schemaError(
   );
   // If a missing key is present under a misspelt name, only the misspelling is reported.
   const errors = issues
-    .filter(({ path, message }) => !(message.startsWith(MISSING) && intendedPaths.has(path)))
+    .filter(({ path, key }) => !(key === "missing" && intendedPaths.has(path)))
     .map((issue) => {
       const { path, message } = issue;
       return new AppError("schema", message, {
         where: `${where(path)} ${path === "" ? "/" : path}`,
         fix: fixFor(issue, suggestions.get(path)),
+        subcode: isUnknownKey(issue) ? "unknown-key" : undefined,
       });
     });
-  const first = errors.find(({ message }) => message.startsWith(UNKNOWN_KEY)) ?? errors[0];
+  const first = errors.find(({ subcode }) => subcode === "unknown-key") ?? errors[0];
   if (first !== undefined && errors.length === 1) return first;
   return new AppError("schema", `${first?.message} (and ${errors.length - 1} more)`, {
     where: first?.where,
     fix: first?.fix,
+    subcode: first?.subcode,
     errors,
   });
 }
 
-const UNKNOWN_KEY = "unknown key ";
 const MISSING = "missing";
 
-function isUnknownKey({ message }: ValidationIssue): boolean {
-  return message.startsWith(UNKNOWN_KEY);
+function isUnknownKey({ key }: ValidationIssue): boolean {
+  return key === "unknown";
 }
 
 function fixFor(issue: ValidationIssue, suggestion: string | undefined): string {
   if (suggestion !== undefined && suggestion === parseJsonPointer(issue.path).at(-1))
     return "check its indentation: this key is known, but not at this place";
   if (suggestion !== undefined) return `did you mean ${suggestion}?`;
-  if (issue.message.startsWith(MISSING)) return "add this key";
+  if (issue.key === "missing") return "add this key";
   return isUnknownKey(issue) ? "correct or remove this key; unknown keys are never ignored" : "correct it";
 }
 
@@ -69,16 +72,21 @@ export function validationIssues(
   issues: readonly z.core.$ZodIssue[],
   base: readonly PropertyKey[] = [],
 ): ValidationIssue[] {
-  return issues.flatMap((issue) => {
+  return issues.flatMap((issue): ValidationIssue[] => {
     const path = [...base, ...issue.path];
     if (issue.code === "unrecognized_keys") {
-      return issue.keys.map((key) => ({ path: jsonPointer([...path, key]), message: `${UNKNOWN_KEY}"${key}"` }));
+      return issue.keys.map((key) => ({
+        path: jsonPointer([...path, key]),
+        message: `unknown key "${key}"`,
+        key: "unknown",
+      }));
     }
     const closest = issue.code === "invalid_union" ? closestShape(issue.errors) : undefined;
     if (closest !== undefined) return validationIssues(closest, path);
     const [keyIssue] = issue.code === "invalid_key" ? issue.issues : [];
     if (keyIssue !== undefined) return [{ path: jsonPointer(path), message: `this key ${describeIssue(keyIssue)}` }];
-    return [{ path: jsonPointer(path), message: describeIssue(issue) }];
+    const described = { path: jsonPointer(path), message: describeIssue(issue) };
+    return [isMissing(issue) ? { ...described, key: "missing" } : described];
   });
 }
 
@@ -118,13 +126,16 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
   record: "an object",
 };
 
+function isMissing({ input, code, message }: z.core.$ZodIssue): boolean {
+  return input === undefined && (message !== DEFAULT_MESSAGE || code === "invalid_type" || code === "invalid_union");
+}
+
 function describeIssue(issue: z.core.$ZodIssue): string {
-  if (issue.message !== DEFAULT_MESSAGE)
-    return issue.input === undefined ? `${MISSING}; ${issue.message}` : issue.message;
+  if (issue.message !== DEFAULT_MESSAGE) return isMissing(issue) ? `${MISSING}; ${issue.message}` : issue.message;
   switch (issue.code) {
     case "invalid_type": {
       const kind = `must be ${TYPE_NAMES[issue.expected] ?? issue.expected}`;
-      return issue.input === undefined ? `${MISSING}; ${kind}` : kind;
+      return isMissing(issue) ? `${MISSING}; ${kind}` : kind;
     }
     case "invalid_value":
       return `must be ${issue.values.map((value) => JSON.stringify(value)).join(" or ")}`;
@@ -133,7 +144,7 @@ function describeIssue(issue: z.core.$ZodIssue): string {
     case "too_big":
       return `must ${describeLimit(issue.origin, `at most ${issue.maximum}`)}`;
     case "invalid_union":
-      return issue.input === undefined ? MISSING : "has none of the accepted forms";
+      return isMissing(issue) ? MISSING : "has none of the accepted forms";
     default:
       return issue.message;
   }

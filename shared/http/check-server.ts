@@ -1,9 +1,10 @@
 import { isIP } from "node:net";
 import { formatTimestamp } from "../documents/schema-types.ts";
+import { subcodeOf } from "../errors.ts";
 import { bad, type Finding, ok } from "../finding.ts";
 import type { Connector } from "./connect.ts";
 import type { ConnectionStep } from "./connection-step.ts";
-import { explainFailure, isStalled } from "./explain-failure.ts";
+import { explainFailure } from "./explain-failure.ts";
 import { HttpClient, readBody } from "./http-client.ts";
 import { answersSmallHandshake, answersSmallRequest, explainLargePackets } from "./large-packets.ts";
 import { askToAllow } from "./proxy.ts";
@@ -53,7 +54,7 @@ export async function checkHub(hub: CheckedHub, connector: Connector): Promise<F
     const failed = steps.find((step) => !results.has(step));
     const host = failed === "TCP" ? `${url.hostname}:${portOf(url)}` : url.hostname;
     const { message, fix } =
-      isStalled(error) && (await answersSmallPackets(hub, connector, failed))
+      subcodeOf(error) === "stalled" && (await answersSmallPackets(hub, connector, failed))
         ? explainLargePackets(host, connector.proxyFor(url))
         : explainFailure(error, host, formatTimestamp(Date.now()));
     return [

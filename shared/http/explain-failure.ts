@@ -1,4 +1,4 @@
-import { AppError, formatError, messageOf } from "../errors.ts";
+import { AppError, formatError, messageOf, subcodeOf } from "../errors.ts";
 
 /** Says why a request to a server failed, and what a person at the machine can do about it. */
 export interface ExplainedFailure {
@@ -16,6 +16,7 @@ export function plainAnswerError(error: unknown): AppError | null {
   if (!(error instanceof Error) || !/wrong version number|packet length too long/.test(error.message)) return null;
   return new AppError("unreachable", "something answers without TLS, perhaps a login page of this network", {
     fix: "log in there, or let the network pass this address; else correct the port",
+    subcode: "no-tls",
   });
 }
 
@@ -46,7 +47,7 @@ export function explainFailure(error: unknown, host: string, now: string): Expla
   if (/^E(?:NOSPC|DQUOT|ROFS|ACCES|IO)$/.test(code)) {
     return { message: formatError(error), fix: "make room on the disk of `dataDir`, and check its rights" };
   }
-  if (isStalled(error)) {
+  if (subcodeOf(error) === "stalled") {
     const fix = "check that the hub runs, and that the line does not drop large packets (MTU)";
     return { message: messageOf(error), fix };
   }
@@ -59,16 +60,6 @@ export function explainFailure(error: unknown, host: string, now: string): Expla
     return { message: error.message, fix };
   }
   return { message: error.message, fix: error.fix ?? `ask the network team to let this machine reach ${host}` };
-}
-
-/** Recognizes the result of `plainAnswerError`. */
-export function isPlainAnswer(error: unknown): boolean {
-  return messageOf(error).includes("answers without TLS");
-}
-
-/** Returns true if a server has accepted the connection, and has then stayed silent. */
-export function isStalled(error: unknown): boolean {
-  return /the server (?:does not complete the TLS handshake|sends nothing for)/.test(messageOf(error));
 }
 
 /**

@@ -6,7 +6,7 @@ import * as https from "node:https";
 import { pipeline, type Readable } from "node:stream";
 import { TLSSocket } from "node:tls";
 import { createGunzip } from "node:zlib";
-import { AppError, messageOf } from "../errors.ts";
+import { AppError, type ErrorSubcode, messageOf } from "../errors.ts";
 import { type Connector, connectorOf, type OpenConnection } from "./connect.ts";
 import { forFirstRequest } from "./for-first-request.ts";
 import { peerChain } from "./pinned-certificate.ts";
@@ -161,7 +161,8 @@ export class HttpClient {
     const { idleTimeoutMs, minimumRate = DEFAULT_MINIMUM_RATE } = this.#options;
     const { promise, resolve, reject } = Promise.withResolvers<HttpResponse>();
     let response: http.IncomingMessage | undefined;
-    const fail = (message: string) => (response ?? outgoing).destroy(new AppError("unreachable", message));
+    const fail = (message: string, subcode?: ErrorSubcode) =>
+      (response ?? outgoing).destroy(new AppError("unreachable", message, { subcode }));
     let bytesBefore = 0;
     outgoing.once("socket", (socket) => {
       request.onSend?.();
@@ -170,7 +171,7 @@ export class HttpClient {
       socket.setKeepAlive(false);
     });
     const stopWatch = watchRate(() => (outgoing.socket?.bytesRead ?? 0) - bytesBefore, minimumRate, fail);
-    outgoing.on("timeout", () => fail(`the server sends nothing for ${idleTimeoutMs / 1000} s`));
+    outgoing.on("timeout", () => fail(`the server sends nothing for ${idleTimeoutMs / 1000} s`, "stalled"));
     outgoing.on("close", stopWatch);
     outgoing.on("error", reject);
     outgoing.on("response", (arrived) => {
@@ -195,13 +196,6 @@ export async function readBody({ body }: HttpResponse): Promise<Uint8Array> {
 export function statusError(status: number, what: string): AppError {
   if (status === 404 || status === 410) return new AppError("not-found", `the server has no ${what}`);
   return new AppError("unreachable", `the server answers ${status}`);
-}
-
-const ACCESS_DENIED = "access denied";
-
-/** Looks at the error's message, because a child process passes on nothing else. */
-export function isAccessDenied(message: string): boolean {
-  return message.includes(`: ${ACCESS_DENIED}`);
 }
 
 /** How often the rate is measured in each period. */
@@ -233,11 +227,11 @@ function refusalFor(
   { method, expects = [], bodyIsOptional }: HttpRequest,
 ): AppError | null {
   const { statusCode: status = 0, headers } = response;
-  const refuse = (reason: string, fix: string) =>
-    new AppError("unreachable", `the server answers ${status}: ${reason}`, { fix });
+  const refuse = (why: string, fix: string, subcode?: ErrorSubcode) =>
+    new AppError("unreachable", `the server answers ${status}: ${why}`, { fix, subcode });
   const isExpected = expects.includes(status);
   if ((status === 401 || status === 403) && !isExpected) {
-    return refuse(ACCESS_DENIED, "check the credentials and their rights");
+    return refuse("access denied", "check the credentials and their rights", "access-denied");
   }
   if (status === 407) return refuse("the proxy needs credentials", "put user and password into the proxy's address");
   if (status >= 300 && status < 400 && status !== 304 && !isExpected) {

@@ -67,7 +67,7 @@ export async function connectVerified(
       socket,
       "secureConnect",
       options,
-      () => new Error("the server does not complete the TLS handshake"),
+      () => new AppError("unreachable", "the server does not complete the TLS handshake", { subcode: "stalled" }),
     );
     const inspectedBy = verify(socket, host, options);
     options.onStep?.(
@@ -117,10 +117,11 @@ function verify(socket: tls.TLSSocket, host: string, trust: ExpectedServer & Add
   const message = `the server's certificate is not trusted: ${problem}`;
   if (pins === undefined) {
     const fix = "configure the certificate of its authority, and check the clock of this machine";
-    throw new AppError("unreachable", message, { fix });
+    throw new AppError("unreachable", message, { fix, subcode: "untrusted" });
   }
   throw new AppError("signature", message, {
     where: host,
+    subcode: "untrusted",
     fix: "if a proxy of your company inspects TLS here, add its certificate authority",
   });
 }

@@ -1,4 +1,4 @@
-import { AppError, type ErrorCode } from "../errors.ts";
+import { AppError, type ErrorCode, type ErrorSubcode } from "../errors.ts";
 import { RetryAfter, requestedWaitMs } from "../http/retry-after.ts";
 import type { SignedDocument } from "../ports.ts";
 import { memoryExceeded } from "./git-pack.ts";
@@ -72,6 +72,7 @@ export interface GitFailure {
   code: ErrorCode;
   message: string;
   fix: string | undefined;
+  subcode: ErrorSubcode | undefined;
   waitMs: number;
 }
 
@@ -84,12 +85,12 @@ export type FromChild = GitReply | { download: Download };
 
 /** Converts an error to plain data that can be sent to the other process. */
 export function failureOf(cause: unknown): GitFailure {
-  const { code, message, fix } = cause instanceof AppError ? cause : gitError(cause);
-  return { code, message, fix, waitMs: requestedWaitMs(cause) };
+  const { code, message, fix, subcode } = cause instanceof AppError ? cause : gitError(cause);
+  return { code, message, fix, subcode, waitMs: requestedWaitMs(cause) };
 }
 
-export function errorOf({ code, message, fix, waitMs }: GitFailure): AppError {
-  return new AppError(code, message, { fix, cause: new RetryAfter(waitMs) });
+export function errorOf({ code, message, fix, subcode, waitMs }: GitFailure): AppError {
+  return new AppError(code, message, { fix, subcode, cause: new RetryAfter(waitMs) });
 }
 
 function gitError(cause: unknown): AppError {

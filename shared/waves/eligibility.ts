@@ -17,13 +17,18 @@ export function ineligibleReason(member: PlanSite, target: Target): Omit<Exclude
   if (isOutOfScope(member, target)) return { code: "scope", why: `it is outside the signed scope of ${version}` };
   const running = runningAt(member, bundle);
   if (running?.digest === shortenDigest(target.digest)) return null;
-  const isOlder = running?.marks === undefined || compareVersionOrder(pair, running.marks[0]) <= 0;
-  if (running?.flags?.includes("no-return") && isOlder) {
+  if (isBeforeIrreversiblePhase(member, target))
     return { code: "floor", why: "it has completed an irreversible phase" };
-  }
   const floor = floorOf(member, target);
   if (floor === undefined || compareVersionOrder(pair, floor) >= 0) return null;
   return { code: "floor", why: `${version} is older than the oldest version that it may still run (its floor)` };
+}
+
+/** Whether the site has completed an irreversible phase, and the target is not newer. */
+export function isBeforeIrreversiblePhase(member: PlanSite, { bundle, pair }: Target): boolean {
+  const running = runningAt(member, bundle);
+  if (running?.flags?.includes("no-return") !== true) return false;
+  return running.marks === undefined || compareVersionOrder(pair, running.marks[0]) <= 0;
 }
 
 export function isOutOfScope(member: PlanSite, { scope }: Pick<Target, "scope">): boolean {

@@ -39,7 +39,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     prepare: async (size, undo) => {
       const host = await fleetOf(1, undo);
       const branch = host.open((clone) => writeBundle(clone, size));
-      return { host, branch, args: ["bundle", "check", "bundles/pos"], expected: `${DEPLOYMENTS} objects` };
+      return { host, branch, args: ["bundle", "check", "bundles/pos"], expected: "no errors" };
     },
   },
   overlays: {

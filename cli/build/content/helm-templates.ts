@@ -1,11 +1,16 @@
 import { isCustomKind } from "../../../shared/kubernetes/health-checked-kinds.ts";
 import type { ChartFiles } from "./chart-files.ts";
 
-const TIME_WARNING = "the template uses the current time, so a later build may differ";
+type Difference = readonly [use: RegExp, warning: string];
+
+const CURRENT_TIME: Difference = [
+  /(?<![\w.$])(?:now|ago)\b/,
+  "the template uses the current time, so a later build may differ",
+];
 
 /** These parts of a template give another result in a build than with `helm upgrade`. */
-const DIFFERENT_IN_A_BUILD: readonly (readonly [use: RegExp, warning: string])[] = [
-  [/(?<![\w.$])(?:now|ago)\b/, TIME_WARNING],
+const DIFFERENT_IN_A_BUILD: readonly Difference[] = [
+  CURRENT_TIME,
   [
     /(?<![\w.$])lookup\b/,
     "the template uses `lookup`, which finds nothing, because a build asks no cluster; if the chart needs the result, set it in the values",
@@ -19,15 +24,15 @@ const DIFFERENT_IN_A_BUILD: readonly (readonly [use: RegExp, warning: string])[]
 const ACTION = /\{\{(?:-?\s*\/\*.*?\*\/\s*-?|(?:"(?:[^"\\\n]|\\.)*"|`[^`]*`|[^"`])*?)\}\}/gs;
 const COMMENT_OR_TEXT = /\/\*.*?\*\/|"(?:[^"\\\n]|\\.)*"|`[^`]*`/gs;
 
-/** Warns about the first line of each template that uses a part in `DIFFERENT_IN_A_BUILD`. */
-export function templateWarnings(files: ChartFiles): string[] {
+/** Warns about the first line of each template that uses one of these parts. */
+export function templateWarnings(files: ChartFiles, parts = DIFFERENT_IN_A_BUILD): string[] {
   const templates = [...files].filter(([path]) => /\/templates\/(?!tests\/)/.test(path) && !path.endsWith("NOTES.txt"));
   return templates.flatMap(([path, text]) => {
     const actions = [...text.matchAll(ACTION)].map(({ 0: action, index }) => ({
       index,
       code: action.replaceAll(COMMENT_OR_TEXT, (part) => " ".repeat(part.length)),
     }));
-    return DIFFERENT_IN_A_BUILD.flatMap(([use, warning]) => {
+    return parts.flatMap(([use, warning]) => {
       const found = actions.find(({ code }) => use.test(code));
       if (found === undefined) return [];
       const line = text.slice(0, found.index + found.code.search(use)).split("\n").length;
@@ -37,7 +42,7 @@ export function templateWarnings(files: ChartFiles): string[] {
 }
 
 export function usesTime(files: ChartFiles): boolean {
-  return templateWarnings(files).some((warning) => warning.endsWith(TIME_WARNING));
+  return templateWarnings(files, [CURRENT_TIME]).length > 0;
 }
 
 /**

@@ -3,8 +3,8 @@
  */
 
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { AppError } from "../../../shared/errors.ts";
-import { isPlainAnswer, systemCode } from "../../../shared/http/explain-failure.ts";
+import { AppError, subcodeOf } from "../../../shared/errors.ts";
+import { systemCode } from "../../../shared/http/explain-failure.ts";
 import { HttpClient, type HttpResponse, readBody } from "../../../shared/http/http-client.ts";
 import { authorizationHeader } from "../../../shared/http/source-address.ts";
 import { MANIFEST_TYPES } from "../../../shared/images/oci.ts";
@@ -320,7 +320,7 @@ function isLocal(host: string): boolean {
  * names. The second attempt goes to `localhost` itself, so no DNS server can send it elsewhere.
  */
 function withoutTls({ hostname, port, pathname, search }: URL, error: unknown): URL | null {
-  const mayBePlain = isPlainAnswer(error) || ["ENOTFOUND", "EAI_AGAIN"].includes(systemCode(error));
+  const mayBePlain = subcodeOf(error) === "no-tls" || ["ENOTFOUND", "EAI_AGAIN"].includes(systemCode(error));
   return mayBePlain && hostname.endsWith(".localhost") ? new URL(`http://localhost:${port}${pathname}${search}`) : null;
 }
 

@@ -16,6 +16,7 @@ export interface SchemaError {
   isWarning?: true;
   /** This is the path of a required field that the object lacks. */
   missingField?: string;
+  isUnknownField?: true;
   /** This is the path of the field that the user probably meant with an unknown field. */
   meantField?: string;
 }
@@ -51,7 +52,9 @@ function translateError(error: ErrorObject, releases: readonly string[], isSecre
         nearest === undefined
           ? {}
           : { fix: `did you mean \`${nearest}\`?`, meantField: `${path}${jsonPointer([nearest])}` };
-      return [{ path: `${path}${jsonPointer([name])}`, what: `unknown field \`${name}\``, ...fix }];
+      return [
+        { path: `${path}${jsonPointer([name])}`, what: `unknown field \`${name}\``, isUnknownField: true, ...fix },
+      ];
     }
     case "required":
       return [missingError(path, [String(params["missingProperty"])])];

@@ -45,9 +45,7 @@ export async function checkChartSecrets(
   );
   return {
     faults: faults.map((fault) => withDetails(fault, { fix: FIX })),
-    // A stale checksum does not matter here, because the agent restarts Pods that read a changed
-    // Secret.
-    warnings: warnings.filter((warning) => !warning.includes("this checksum does not change")),
+    warnings,
   };
 }
 

@@ -149,7 +149,7 @@ function appliedObjects({ tool, notes, problems }: Application, objects: readonl
 
 /** With the old tools, the API server drops a field that it does not know. A build refuses it. */
 function withoutUnknownFields(each: Installed, validator: Validator, notes: AppError[]): Installed {
-  const unknown = validator.check(each.object).filter(({ what }) => what.startsWith("unknown field"));
+  const unknown = validator.check(each.object).filter(({ isUnknownField }) => isUnknownField);
   for (const { path } of unknown) {
     const message = `the field ${path} of the ${each.object.kind} is left out, because Kubernetes does not know it`;
     notes.push(

@@ -4,7 +4,7 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { removalAdvice } from "../../../shared/texts/behind-reasons.ts";
 import { revertCommand } from "../../../shared/texts/revert-advice.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
-import { ineligibleReason, isAllowedByRecord } from "../../../shared/waves/eligibility.ts";
+import { ineligibleReason, isAllowedByRecord, isBeforeIrreversiblePhase } from "../../../shared/waves/eligibility.ts";
 import type { ExcludedSite, Target } from "../../../shared/waves/plan.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { commitsOf, isUpToDate, versionKey } from "../../fleet/commits.ts";
@@ -263,7 +263,8 @@ function rollbackToCommit(
   // A site may roll back to its committed content unless an irreversible phase is complete.
   const isCommitted = commit.digest === commits.at(-1)?.digest;
   if (refusal !== null && (!isCommitted || item.flags?.includes("no-return") === true)) {
-    const fix = refusal.why.endsWith("(its floor)") ? FLOOR_ADVICE : "release a fix";
+    const isBelowFloor = refusal.code === "floor" && !isBeforeIrreversiblePhase(member, target);
+    const fix = isBelowFloor ? FLOOR_ADVICE : "release a fix";
     return { kind: "stays", code: refusal.code, why: `${refusal.why}; ${fix}` };
   }
   const unmet = isCommitted ? null : unmetRequirementAt(member, target, facts.hub);

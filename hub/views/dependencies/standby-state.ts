@@ -39,7 +39,7 @@ function judgeStandby(standby: StandbyFacts, { root, pins, hasBroker }: Leader, 
       ? `root ${root.document.number} does not name its assign key`
       : null,
     isKnown && needsCertificate ? certificateFault(credentials.tls, root, now) : null,
-    hasBroker && (credentials?.hasBroker ?? credentials?.tls?.hasBroker) === false
+    hasBroker && credentials?.hasBroker === false
       ? "its hub.yaml has no `broker`, so it would not hear the sites at the MQTT cluster"
       : null,
   ].filter((fault) => fault !== null);

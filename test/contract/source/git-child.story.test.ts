@@ -150,7 +150,8 @@ test("redirects are not followed", async () => {
 
 test("a refused token, a silent server and an endless call are `unreachable`", async () => {
   const refusing = await stranger({ status: 401 });
-  await expect(open({ url: refusing }).heads()).rejects.toThrow("access denied");
+  const denied = { message: expect.stringContaining("access denied"), subcode: "access-denied" };
+  await expect(open({ url: refusing }).heads()).rejects.toMatchObject(denied);
   const silent = await stranger("silent");
   await expect(open({ url: silent, idleTimeoutMs: 50 }).heads()).rejects.toThrow("sends nothing for 0.05 s");
   await expect(open({ url: silent, deadlineMs: 1 }).heads()).rejects.toMatchObject({ code: "unreachable" });

@@ -34,7 +34,7 @@ function hubs() {
   const start = async (name: string, role: "lead" | "standBy") => {
     const self = { id: String((processes += 1)), name, version: "0.6.0", folderId: "shared" };
     const openMirror = () => expect.unreachable("the leader writes this mirror");
-    const credentials = () => ({ assignKey: "", tls: null });
+    const credentials = () => ({ assignKey: "", hasBroker: false, tls: null });
     const group = new HubGroup({
       roster,
       self,
