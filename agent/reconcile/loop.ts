@@ -297,13 +297,18 @@ export class ReconcileLoop {
     // single bundle, there can be no conflict.
     if (bundles.size > 1) for (const bundle of bundles) this.updateOwnership(cycle, bundle, cycle.states.get(bundle));
     const results: BundleReportInput[] = [];
+    const failures: unknown[] = [];
     for (const bundle of bundles) {
-      const result = await this.reconcilerOf(bundle).reconcile(this.contextOf(cycle, bundle, "run"));
-      if (result === null) continue;
+      // An error in one bundle must not keep the others from being healed or rolled back.
+      const result = await this.reconcilerOf(bundle)
+        .reconcile(this.contextOf(cycle, bundle, "run"))
+        .catch((error: unknown) => void failures.push(error));
+      if (result == null) continue;
       results.push(result);
       const isChanged = !equalJson(result.bundleState, cycle.states.get(bundle));
       if (isChanged && bundles.size > 1) this.updateOwnership(cycle, bundle, result.bundleState);
     }
+    if (failures.length > 0) throw failures[0];
     this.wakeIfCommitsChanged();
     this.upcoming = this.findUpcoming(cycle);
     const prepared = this.prepareBundles(cycle);

@@ -7,7 +7,7 @@ import { eventually } from "../wait.ts";
 import { webApp } from "../web-app.ts";
 
 /**
- * The kubelet deletes about three of these images every 5 minutes, so 50 releases take 90 minutes.
+ * The kubelet deletes two of these images every 5 minutes, so 50 releases take about two hours.
  */
 const RELEASES = Number(process.env["SKERRY_RELEASES"] ?? 50);
 const ROUNDS_MS = 1_800_000;
