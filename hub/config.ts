@@ -94,7 +94,7 @@ const store = z
     postgres: textPattern("must be an address as in postgres://user@host/database", /^postgres(?:ql)?:\/\/\S+$/),
     passwordFile: z.optional(path),
     caFile: z.optional(path),
-    /** Is true if people back the database up without `skerry-hub backup`. */
+    /** Is true if people back the database up themselves, so that the hub makes no backups. */
     externalBackups: z.optional(z.boolean()),
   })
   .check(
@@ -125,6 +125,8 @@ const broker = z
 const keys = z.strictObject({
   fleet: dnsLabel,
   dataDir: path,
+  /** The hub writes its daily backups here. The default is `backups` in `dataDir`. */
+  backupDir: z.optional(path),
   /** By default, the hub uses SQLite in `dataDir`. */
   store: z.optional(store),
   /** The digest is the SHA-256 of the pinned root document. */
@@ -137,14 +139,7 @@ const keys = z.strictObject({
    */
   assignKey: path,
   /** Configures the embedded broker's port without TLS. */
-  mqtt: z.optional(
-    z.strictObject({
-      host: z._default(z.string(), "127.0.0.1"),
-      port,
-      /** A proof is always required. The key is accepted because existing files have it. */
-      proof: z.optional(z.literal("required")),
-    }),
-  ),
+  mqtt: z.optional(z.strictObject({ host: z._default(z.string(), "127.0.0.1"), port })),
   broker: z.optional(broker),
   /**
    * Configures the ports for the open internet, where sites must prove who they are and people need
@@ -191,7 +186,7 @@ const keys = z.strictObject({
   /** A standby copies images from this address. By default, it tries the hubs in the root. */
   leaderUrl: z.optional(webAddress),
   alerts: z.optional(alertsConfig),
-  login: z.optional(loginConfig),
+  login: z.prefault(loginConfig, {}),
   /** Another hub can take over when the leader has not renewed its lease for this long. */
   lease: z._default(positiveDuration, "15s"),
   /** Says how long a site may start an assignment without hearing from the hub again. */
@@ -245,7 +240,7 @@ export function databaseFile({ dataDir }: Pick<HubConfig, "dataDir">): string {
 export function readConfig(file: string): HubConfig {
   const folder = dirname(resolve(file));
   const absolute = (key: string, value: unknown) =>
-    typeof value === "string" && (key === "dataDir" || namesFile(key)) ? resolveConfigPath(folder, value) : value;
+    typeof value === "string" && (key.endsWith("Dir") || namesFile(key)) ? resolveConfigPath(folder, value) : value;
   return JSON.parse(JSON.stringify(readConfigFile(file, config)), absolute) as HubConfig;
 }
 

@@ -12,6 +12,7 @@ import { restoreCommand } from "./admin/restore-command.ts";
 import { tokenCommand } from "./admin/token-command.ts";
 import { alertsCommand } from "./alerts/test-command.ts";
 import { readConfig } from "./config.ts";
+import { backUpInChild } from "./process/daily-backups.ts";
 import { limitMemory } from "./process/limit-memory.ts";
 import { monitoringOption } from "./process/monitoring-option.ts";
 import { openRepository } from "./process/open-repository.ts";
@@ -45,7 +46,7 @@ export async function main(): Promise<void> {
       (program) => alertsCommand(program, { readConfig, clock: systemClock }),
       labelLeaderCommand,
     ],
-    start: async (config) => {
+    start: async (config, file) => {
       limitMemory();
       const log = stdoutLog("skerry-hub", config.log);
       const end = new AbortController();
@@ -56,6 +57,7 @@ export async function main(): Promise<void> {
         random: Math.random,
         gitChild: builtFile("skerry-git.js"),
         assets: builtFile("ui"),
+        backUp: backUpInChild(import.meta.url, file),
       };
       const ended = runWithFailover(config, environment, end.signal);
       return { ended, stop: () => (end.abort(), ended) };

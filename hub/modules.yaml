@@ -320,6 +320,7 @@ http:
 
 # Start the parts of a hub and connect them.
 process:
+  - daily-backups.ts
   - limit-memory.ts
   - monitoring-option.ts
   - open-repository.ts

@@ -4,7 +4,7 @@ import type { Finding } from "../../shared/findings/causes.ts";
 import { endingCertificate, SOON_MS } from "../../shared/findings/fleet-findings.ts";
 
 export const RENEW = "renew it; a pinned one needs a new root first";
-const BACK_UP = "run `skerry-hub backup` every day";
+const BACK_UP = "the hub's log says why its daily backup fails";
 
 interface Seen {
   /** These are the findings of the hub. */

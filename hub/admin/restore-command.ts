@@ -19,6 +19,7 @@ import type { ServerStore } from "./server-store.ts";
 
 interface RestoreOptions {
   configFile: string;
+  keepsTokens: boolean;
   open: (file: string) => Store;
   journal: Journal;
   server: ServerStore;
@@ -30,14 +31,16 @@ const LEASE_MS = 15_000;
  * Adds `skerry-hub restore FILE`, which puts a backup in place. The restored hub starts no rollout
  * until a person resumes one.
  */
-export function restoreCommand(program: Command, options: Omit<RestoreOptions, "configFile">): Command {
+export function restoreCommand(program: Command, options: Omit<RestoreOptions, "configFile" | "keepsTokens">): Command {
   return program
     .command("restore")
     .description("put a backup in place while no hub runs; the hub then starts nothing until a person resumes")
     .argument("<file>", "a backup, or a copy of hub.db")
     .option("--config <file>", "the configuration file (YAML); taken from the backup if it is missing", "hub.yaml")
-    .action(async (file: string, { config }: { config: string }) => {
-      for (const line of await restore(file, { ...options, configFile: config })) process.stdout.write(`${line}\n`);
+    .option("--keep-tokens", "keep the tokens that the present database lacks, as none was revoked since the backup")
+    .action(async (file: string, { config, keepTokens = false }: { config: string; keepTokens?: boolean }) => {
+      const lines = await restore(file, { ...options, configFile: config, keepsTokens: keepTokens });
+      for (const line of lines) process.stdout.write(`${line}\n`);
     });
 }
 
@@ -50,7 +53,8 @@ export function markRestored({ term, ...meta }: Meta, since = 0): Meta {
  * Returns the lines that report what was done. The database is replaced last, so that the command
  * can be killed and repeated.
  */
-async function restore(file: string, { configFile, open, journal, server }: RestoreOptions): Promise<string[]> {
+async function restore(file: string, options: RestoreOptions): Promise<string[]> {
+  const { configFile, keepsTokens, open, journal, server } = options;
   const backup = openBackup(file);
   try {
     const stored = filesInBackup(backup);
@@ -69,7 +73,7 @@ async function restore(file: string, { configFile, open, journal, server }: Rest
       const draft = join(folder, "hub.db");
       unpackDatabase(backup, draft, journal);
       const revocations = await target.readRevocations(folder);
-      const revoked = await markStore(open(draft), revocations);
+      const revoked = await markStore(open(draft), revocations, keepsTokens);
       giveToOwnerOf(dataDir, draft);
       const files = restoreFiles(stored, configFile, dataDir, journal);
       const replaced = await target.replace(draft);
@@ -177,7 +181,7 @@ function giveToOwnerOf(folder: string, file: string): void {
 }
 
 /** Returns the lines that say what stays revoked. */
-async function markStore(store: Store, revocations: Revocations): Promise<string[]> {
+async function markStore(store: Store, revocations: Revocations, keepsTokens: boolean): Promise<string[]> {
   try {
     const writer = await store.acquireLease(processIdentity.self, LEASE_MS);
     if (writer === null) throw new AppError("internal", "the lease of a copy is taken");
@@ -190,7 +194,7 @@ async function markStore(store: Store, revocations: Revocations): Promise<string
       endedSessions: sessions.map(({ id }) => id),
       audit: [entry],
     });
-    const revoked = await revokeAgain({ store, writer }, joinBatches, revocations, Date.now());
+    const revoked = await revokeAgain({ store, writer }, joinBatches, revocations, { now: Date.now(), keepsTokens });
     await writer.release();
     return revoked;
   } finally {

@@ -1,6 +1,7 @@
 /**
  * A backup has the tokens and join files that were valid when it was made. The database that it
- * replaces knows which of them people have revoked since, so a restore revokes them again.
+ * replaces knows which of them people have revoked since, so a restore revokes them again. If that
+ * database is lost, any token may have been revoked, so the restore drops those that it lacks.
  */
 import type Sqlite from "better-sqlite3";
 import type { AuditEntry } from "../../shared/audit/entry.ts";
@@ -47,12 +48,7 @@ export function readRevocations(sql: Sqlite.Database): Revocations {
   };
 }
 
-/**
- * The absence of a token proves nothing, because the replaced database may be that of a new hub.
- * So the audit log must also have a revocation that came after the token was created.
- */
-function isRevoked({ name, hash, createdAt }: Person, { tokens, validTokens }: Revocations): boolean {
-  if (validTokens.has(hash)) return false;
+function isRevoked({ name, createdAt }: Person, { tokens }: Revocations): boolean {
   return tokens.some(({ target, at }) => target === `token ${name}` && at >= formatTimestamp(createdAt));
 }
 
@@ -63,22 +59,35 @@ function withRevocation(batch: JoinBatch, { joinBatches }: Revocations): JoinBat
   return { ...batch, revoked: later.revoked };
 }
 
-/** Changes the restored store, and returns a line for each token and batch that it has revoked. */
+/**
+ * Changes the restored store, and returns a line for each token and batch that it has revoked. With
+ * `keepsTokens`, a person vouches for the tokens that the replaced database does not know.
+ */
 export async function revokeAgain(
   { store, writer }: { store: Store; writer: Writer },
   joinBatches: readonly JoinBatch[],
   revocations: Revocations,
-  now: number,
+  { now, keepsTokens }: { now: number; keepsTokens: boolean },
 ): Promise<string[]> {
   const lines: string[] = [];
   const entry = (action: string, target: string): AuditEntry =>
     commandEntry(now, { action, target, before: null, after: null });
-  for (const person of await store.listPeople()) {
-    if (!isRevoked(person, revocations)) continue;
-    const line = `the token of ${person.name} stays revoked`;
-    await store.revokeToken(person.name, notice(now, "run", line), [entry("revoke-token", `token ${person.name}`)]);
+  const endToken = async (name: string, action: string, line: string): Promise<void> => {
+    await store.revokeToken(name, notice(now, "run", line), [entry(action, `token ${name}`)]);
     lines.push(line);
+  };
+  let hasDropped = false;
+  for (const person of await store.listPeople()) {
+    const { name, hash } = person;
+    if (revocations.validTokens.has(hash)) continue;
+    if (isRevoked(person, revocations)) {
+      await endToken(name, "revoke-token", `the token of ${name} stays revoked`);
+    } else if (!keepsTokens) {
+      await endToken(name, "drop-token", `the token of ${name} is dropped, because it may have been revoked`);
+      hasDropped = true;
+    }
   }
+  if (hasDropped) lines.push("create new tokens; or, if none was revoked since the backup, repeat with --keep-tokens");
   for (const batch of joinBatches) {
     const revoked = withRevocation(batch, revocations);
     if (revoked === null) continue;

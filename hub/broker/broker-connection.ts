@@ -6,6 +6,7 @@ import { connectVerified } from "../../shared/http/verified-connection.ts";
 import "../../shared/messages/packet-numbers.ts";
 import { packetSizeLimit } from "../../shared/messages/packet-size-limit.ts";
 import { PACKET_MAX_BYTES } from "../../shared/messages/protocol.ts";
+import { isPrivateHost } from "../tls/private-host.ts";
 
 export interface BrokerAccount {
   /** An address of the form `mqtt://host:port` or `mqtts://host:port`. */
@@ -78,7 +79,7 @@ export class BrokerConnection {
     this.socket.on("error", (error) => this.end(error.message));
     this.socket.on("close", () => this.end("the broker closed the connection"));
     this.socket.once("connect", () => {
-      if (protocol === "mqtt:") return this.start(this.socket);
+      if (protocol === "mqtt:") return this.startWithoutTls();
       connectVerified(this.socket, host, { pins: options.ca ?? "", silenceMs: CONNECT_TIMEOUT_MS }).then(
         ({ socket }) => this.start(socket),
         (error: Error) => this.end(error.message),
@@ -116,6 +117,13 @@ export class BrokerConnection {
     for (const reject of this.unacknowledged) reject(this.unreachable());
     this.unacknowledged.clear();
     queueMicrotask(() => this.on.onEnd(reason));
+  }
+
+  /** The address that the name has led to decides, before the hub sends its password. */
+  private startWithoutTls(): void {
+    const { remoteAddress = "" } = this.socket;
+    if (isPrivateHost(remoteAddress)) return this.start(this.socket);
+    this.end(`others could read the hub's password on its way to ${remoteAddress}, so \`broker.url\` needs mqtts://`);
   }
 
   private start(stream: Duplex): void {

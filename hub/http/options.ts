@@ -83,7 +83,7 @@ export interface ApiOptions extends ViewSources {
   https?: SecureOptions;
   /** Without this, people cannot sign in with a browser. */
   people?: PeopleOptions;
-  /** If this is set, reading requires a login even on the port without TLS. */
+  /** Without this, anyone who reaches the port without TLS can view the fleet. */
   siteLogin?: SiteLogin;
   clock: Clock;
   log: Log;

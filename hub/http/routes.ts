@@ -30,8 +30,8 @@ const RUNS_UNKNOWN = "the hub is not ready, because it could not evaluate its ru
 
 /**
  * All routes except the two probes require a Host header with a name of this hub. With `siteLogin`,
- * as on the open internet, routes also require a token, except for the probes, the signed webhook
- * and the routes for joining machines. Sites access the mirror with their key.
+ * routes also require a token, except for the probes, the signed webhook and the routes for joining
+ * machines. Sites access the mirror with their key.
  */
 export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], access: FleetAccess): Hono {
   const { hub, log, names = [], siteLogin } = options;
@@ -55,7 +55,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     if (host === undefined) return problemResponse("bad-request", "the request has no Host header");
     if (isAllowedHost(host, hosts)) return next();
     return problemResponse("misdirected", `${host} is not a name of this hub`, {
-      fix: `use one of: ${[...hosts].join(", ")}; or add it to \`${siteLogin ? "tls" : "http"}.names\` of the hub's configuration`,
+      fix: `use one of: ${[...hosts].join(", ")}; or add it to \`${context.req.url.startsWith("https:") ? "tls" : "http"}.names\` of the hub's configuration`,
     });
   });
 

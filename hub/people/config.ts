@@ -25,8 +25,8 @@ const provider = z.strictObject({
 /** The section `login` in the hub's configuration. */
 export const loginConfig = z
   .strictObject({
-    /** If true, reading requires a login even on the port without TLS. */
-    required: z._default(z.boolean(), false),
+    /** If false, anyone who reaches the port without TLS can view the fleet. */
+    required: z._default(z.boolean(), true),
     /** An OpenID provider. */
     provider: z.optional(provider),
     /** What the members of a group may do. */

@@ -8,6 +8,7 @@ import { databaseFile, type HubConfig } from "../config.ts";
 import type { MetricsSources } from "../metrics/hub-metrics.ts";
 import type { Person, Store } from "../store/store.ts";
 import type { ServerCertificate } from "../tls/server-certificate.ts";
+import type { DailyBackups } from "./daily-backups.ts";
 
 /** The wait is short, so that metrics and alerts keep working while PostgreSQL is unreachable. */
 const BACKUP_WAIT_MS = 1_000;
@@ -17,6 +18,7 @@ const BACKUP_KNOWN_MS = 60_000;
 interface HealthParts {
   store: Pick<Store, "newestBackupAt" | "listPeople">;
   certificate: ServerCertificate | undefined;
+  backups?: Pick<DailyBackups, "isPending"> | undefined;
   clock: Clock;
 }
 
@@ -29,7 +31,7 @@ interface Health extends Pick<MetricsSources, "databaseSize" | "backupAt" | "cer
  * Reports the database's size, the last backup, and when the certificate and the tokens expire.
  * PostgreSQL reports its own size, so the size is null there.
  */
-export function hubHealth(config: HubConfig, { store, certificate, clock }: HealthParts): Health {
+export function hubHealth(config: HubConfig, { store, certificate, backups, clock }: HealthParts): Health {
   const isServer = config.store !== undefined;
   const file = databaseFile(config);
   const size = (path: string) =>
@@ -69,7 +71,12 @@ export function hubHealth(config: HubConfig, { store, certificate, clock }: Heal
     upkeep: () => {
       if (clock.monotonic() - askedAt > BACKUP_KNOWN_MS) void backupAt();
       if (clock.monotonic() - tokensAskedAt > BACKUP_KNOWN_MS) readTokens();
-      return { backupAt: known, backupMs, tokens, certificateEndsAt: certificateEndsAt() };
+      return {
+        backupAt: backups?.isPending() ? undefined : known,
+        backupMs,
+        tokens,
+        certificateEndsAt: certificateEndsAt(),
+      };
     },
   };
 }

@@ -17,8 +17,8 @@ interface PeopleParts extends Pick<HubEnvironment, "clock" | "log"> {
 /** Sets up the sessions and the identity provider. Throws `config` if a file cannot be read. */
 export function openPeople({ login }: Pick<HubConfig, "login">, parts: PeopleParts): PeopleOptions {
   const { store, writer, stored, clock, log } = parts;
-  const groups = login?.groups ?? [];
-  const provider = login?.provider === undefined ? null : openProvider(login.provider, clock);
+  const groups = login.groups ?? [];
+  const provider = login.provider === undefined ? null : openProvider(login.provider, clock);
   const sessions = new Sessions({ stored: stored.sessions, writer, store, provider, groups, clock, log });
   return { sessions, provider, groups, store };
 }

@@ -6,7 +6,7 @@ import { processIdentity } from "../../shared/process/process-identity.ts";
 import { doctorToken } from "../admin/local-hub.ts";
 import type { Alerts } from "../alerts/alerts.ts";
 import { DEFAULT_OFFLINE, DEFAULT_STUCK } from "../alerts/config.ts";
-import { certificateAlertMs, type HubConfig, plainPorts, readAssignKey, readToken, retentionOf } from "../config.ts";
+import { certificateAlertMs, type HubConfig, readAssignKey, readToken, retentionOf } from "../config.ts";
 import { Engine } from "../engine/engine.ts";
 import { EngineState } from "../engine/engine-state.ts";
 import { SiteJoins } from "../engine/site-joins.ts";
@@ -29,6 +29,7 @@ import { notice } from "../store/notice.ts";
 import { PinWatch } from "../tls/pin-watch.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
 import { type DependencyFacts, dependencyStates } from "../views/dependencies/dependency-states.ts";
+import { startDailyBackups } from "./daily-backups.ts";
 import type { HubEnvironment } from "./environment.ts";
 import { hubHealth, watchDatabaseFile } from "./hub-health.ts";
 import { STANDBY_LOGIN } from "./leader-mirror.ts";
@@ -191,7 +192,7 @@ export async function runHub(
       log,
     });
     await served.check();
-    const { fleet, broker, tls } = config;
+    const { fleet, tls } = config;
     const keysOf = (site: string) => state.keysOf(site);
     const mayRead = (site: string, path: string) => maySiteRead(state.record(site)?.record, path);
     const siteLogin = new SiteLogin({
@@ -211,7 +212,10 @@ export async function runHub(
     });
     const certificate = tls && (await serverCertificate(tls, config.dataDir, environment));
     if (certificate !== undefined) cleanups.push(async () => certificate.close());
-    const health = hubHealth(config, { store, certificate, clock });
+    const backUp = config.store?.externalBackups === true ? undefined : environment.backUp;
+    const backups = backUp && startDailyBackups(config, { backUp, clock, log });
+    if (backups !== undefined) cleanups.push(backups.stop);
+    const health = hubHealth(config, { store, certificate, backups, clock });
     const isLeading = () => leaderLease.isValid();
     const bus = await openBroker(config, {
       isLeading,
@@ -260,7 +264,7 @@ export async function runHub(
       names: [...names, ...leaderNames],
       ...(token !== undefined && { token }),
       people: openPeople(config, { store, writer: leaderLease, stored, clock, log }),
-      ...(config.login?.required && { siteLogin }),
+      ...(config.login.required && { siteLogin }),
       ...(hookSecret !== undefined && { hookSecret }),
       ...(questions && { brokerQuestions: questions }),
       doctorToken: doctorToken(assignKey),
@@ -296,12 +300,8 @@ export async function runHub(
       alerts = await startAlerts(config.alerts, { sources, started, stored: stored.alerts, writer, environment });
       cleanups.push(async () => alerts?.stop());
     }
-    for (const [key, { host: plainHost }] of Object.entries(plainPorts(config))) {
-      if (!isPrivateHost(plainHost))
-        log.warn({}, `${key} listens on ${plainHost} without TLS: use \`tls\` for the internet`);
-    }
-    if (broker?.url.startsWith("mqtt:") && !isPrivateHost(new URL(broker.url).hostname))
-      log.warn({}, `broker.url has no TLS: use mqtts://, else others can read the hub's password`);
+    if (config.mqtt !== undefined && !isPrivateHost(config.mqtt.host))
+      log.warn({}, `mqtt listens on ${config.mqtt.host} without TLS: use \`tls\` for the internet`);
     trouble.start();
     cleanups.push(() => trouble.stop());
     checkPins();

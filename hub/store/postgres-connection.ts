@@ -144,9 +144,11 @@ async function optionsOf({ url, password, ca: given }: PostgresAccess): Promise<
     // As in psql, `system` stands for the usual authorities, and then the name is checked too.
     const trustsSystem = parameters.get("sslrootcert") === "system";
     if (trustsSystem) parameters.delete("sslrootcert");
-    const mode = trustsSystem ? "verify-full" : (parameters.get("sslmode") ?? process.env["PGSSLMODE"]);
-    const ca =
-      given ?? (trustsSystem ? [...getCACertificates(), ...getCACertificates("system")].join("\n") : undefined);
+    const written = trustsSystem ? "verify-full" : (parameters.get("sslmode") ?? process.env["PGSSLMODE"]);
+    // The default of psql, `prefer`, lets anyone on the network path pose as the server.
+    const mode = written ?? (isOnThisMachine(parse(url).host || process.env["PGHOST"]) ? undefined : "verify-full");
+    const needsAuthorities = mode === "verify-full" && !parameters.has("sslrootcert");
+    const ca = given ?? (needsAuthorities ? usualAuthorities() : undefined);
     // The parser refuses `verify-ca` if the authority is not in the address.
     if (mode !== undefined) parameters.set("sslmode", ca === undefined ? mode : "require");
     const parsed = toClientConfig(parse(`${address}?${parameters}`, { useLibpqCompat: true }));
@@ -164,6 +166,15 @@ async function optionsOf({ url, password, ca: given }: PostgresAccess): Promise<
   } catch (cause) {
     throw new AppError("config", `the address of PostgreSQL is not valid: ${(cause as Error).message}`, { cause });
   }
+}
+
+/** An address without a host, or with a folder as its host, leads to this machine too. */
+function isOnThisMachine(host: string | undefined): boolean {
+  return /^(?:$|\/|localhost$|127(?:\.\d+){3}$|\[?::1\]?$)/.test(host ?? "");
+}
+
+function usualAuthorities(): string {
+  return [...getCACertificates(), ...getCACertificates("system")].join("\n");
 }
 
 type Tls = NonNullable<PoolConfig["ssl"]>;
@@ -214,6 +225,9 @@ const FIXES: Readonly<Record<string, string>> = {
   "53300": "raise `max_connections` of the server, or end other programs; a hub needs 5",
 };
 
+const TLS_FIX =
+  "give the server a certificate for its name, and name its CA in `store.caFile`; if you trust the network, add `?sslmode=prefer` to the address";
+
 /**
  * Converts an error to an AppError that quotes PostgreSQL's message. An AppError is returned
  * unchanged.
@@ -225,5 +239,6 @@ function postgresError(cause: unknown): unknown {
   // If Node tried several addresses, it throws an AggregateError without a message.
   const message = cause.message || (cause instanceof AggregateError ? String(cause.errors[0]) : code);
   const isUnreachable = !isFromServer || UNREACHABLE.test(code);
-  return new AppError(isUnreachable ? "unreachable" : "storage", `PostgreSQL: ${message}`, { fix: FIXES[code], cause });
+  const fix = /certificate|does not support SSL/.test(message) ? TLS_FIX : FIXES[code];
+  return new AppError(isUnreachable ? "unreachable" : "storage", `PostgreSQL: ${message}`, { fix, cause });
 }

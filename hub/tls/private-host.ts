@@ -7,6 +7,8 @@ for (const [network, bits] of [
   ["172.16.0.0", 12],
   ["192.168.0.0", 16],
   ["169.254.0.0", 16],
+  // The internet does not route this range either. Tailscale and some Pod networks use it.
+  ["100.64.0.0", 10],
 ] as const)
   PRIVATE.addSubnet(network, bits, "ipv4");
 for (const [network, bits] of [

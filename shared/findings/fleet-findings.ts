@@ -132,7 +132,7 @@ function plannedFreezes({ freezes }: FleetState): Finding[] {
 
 /** All times are in ms. */
 export interface Upkeep {
-  /** This is null before the first backup, and undefined if backups are made outside of Skerry. */
+  /** This is null without a backup, and undefined if the hub need not have made one. */
   backupAt: number | null | undefined;
   /** A backup is old after this time, if that is shorter than two days. */
   backupMs?: number | undefined;

@@ -8,7 +8,7 @@ import { lostHistoryText } from "../texts/lost-history-text.ts";
 import { atTime, formatTime } from "../texts/time-text.ts";
 import { type FleetText, type Found, fleetRow, type Overview } from "./cause.ts";
 
-const BACK_UP = "Run `skerry-hub backup` every day.";
+const BACK_UP = "The hub's log says why its daily backup fails.";
 
 function partText({ part = "", words = "" }: Found<undefined>, { findings = [] }: Overview): FleetText {
   const { title, next } = dependencyText(part);

@@ -13,8 +13,8 @@ export interface Daemon<Config> {
   override?: { option: Option; apply(config: Config, options: OptionValues): Config };
   /** These options replace `--config`. `write` then creates the file, and returns its path. */
   setUp?: { options: readonly Option[]; write(options: OptionValues): Promise<string> };
-  /** `ended` rejects if the program fails while it runs. */
-  start(config: Config): Promise<{ stop(): Promise<void>; ended?: Promise<void> }>;
+  /** `file` has the configuration. `ended` rejects if the program fails while it runs. */
+  start(config: Config, file: string): Promise<{ stop(): Promise<void>; ended?: Promise<void> }>;
   /** Each function adds a subcommand to the program. */
   commands?: readonly ((program: Command) => Command)[];
 }
@@ -42,14 +42,15 @@ export async function runDaemon<Config>({
     .addOption(new Option("--config <file>", "the configuration file (YAML)").makeOptionMandatory(setUp === undefined))
     .option("--print-config", "print the configuration with its defaults, and exit")
     .action(async (options: { config?: string; printConfig?: boolean }) => {
-      const written = readConfig(options.config ?? (await setUp?.write(options)) ?? "");
+      const file = options.config ?? (await setUp?.write(options)) ?? "";
+      const written = readConfig(file);
       const config = override?.apply(written, options) ?? written;
       if (options.printConfig === true) {
         const masked = (_key: string, value: unknown) => (typeof value === "string" ? maskPassword(value) : value);
         process.stdout.write(`${JSON.stringify(config, masked, 2)}\n`);
         return;
       }
-      const running = await start(config);
+      const running = await start(config, file);
       const stop = () => void running.stop().then(() => process.exit(0), fail);
       process.once("SIGINT", stop);
       process.once("SIGTERM", stop);

@@ -13,8 +13,7 @@ intro: |
   - A list with `next` has more pages: send its value as `cursor`, or as `before` for events.
   - With a [limited role](../hub/people.md), answers have only what you may see.
 read: |
-  Viewing needs a token on the port with `tls`. With `login.required`, it also needs one on the port
-  without TLS.
+  Viewing needs a token, unless the port has no TLS and `login.required` is `false`.
 write: |
   These need the role `operator` or `admin`, unless the table lists roles. Send the reason as
   `{"reason": "..."}`; with the hub's shared token also your name as `who`.

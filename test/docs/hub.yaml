@@ -23,7 +23,7 @@ examples:
           page: "https://hub.example.com"
       poll: 30s
       assignKey: assign
-      mqtt: { host: 127.0.0.1, port: 1883, proof: required }
+      mqtt: { host: 127.0.0.1, port: 1883 }
       http: { host: 127.0.0.1, port: 8080, tokenFile: token, hookSecretFile: hook-secret, names: [hub.example.com] }
       tls:
         names: [hub.example.com]
@@ -83,6 +83,7 @@ examples:
         caFile: db-ca.pem
         externalBackups: false
       monitoring: { host: 10.0.0.5, port: 9090 }
+      backupDir: /backup/hub
       leaderUrl: "https://hub.internal:8443"
       retention: 90d
       root: { digest: 9834876dcfb05cb167a5c24953eba58c4ac89b1adf57f28f2f9d09af107ee8f0 }
@@ -119,13 +120,14 @@ examples:
 keys:
   fleet: The name of the fleet, as in `root.yaml`.
   dataDir: The folder for the hub's database and its clone of the fleet repository. It must be on a local disk.
+  backupDir: The folder for the hub's [daily backups](../hub/hub.md#back-up-and-restore).
   store.postgres: >-
     The address of a database in PostgreSQL, for [hubs on several machines](../hub/production.md#postgresql). Without `store`,
     the hub uses SQLite in `dataDir`.
   store.passwordFile: The file with the password for PostgreSQL.
   store.externalBackups: >-
-    `true`: you back this database up in another way than with `skerry-hub backup`, for example with `pg_dump` or
-    snapshots. The hub then neither counts backups nor warns about old ones.
+    `true`: you back this database up yourself, for example with `pg_dump` or snapshots. The hub then makes no
+    backups.
   store.caFile: The CA certificates (PEM) that PostgreSQL's certificate is checked against. The connection then uses TLS.
   root.digest: The SHA-256 digest of the root that the hub trusts first. `skerry root show` prints it.
   poll: How often the hub polls the fleet repository.
@@ -134,9 +136,7 @@ keys:
     `roles.assign`.
   mqtt.host: The address that the MQTT broker listens on.
   mqtt.port: The port of the MQTT broker. `0` takes a free one. Without `mqtt`, `tls` or `broker` is required.
-  mqtt.proof: >-
-    Has no effect, because sites must always prove who they are. You can delete this key.
-  broker.url: The address of the broker. Use `mqtts://` outside of a private network.
+  broker.url: The address of the broker. The hub uses `mqtt://` only if the name leads to a private address.
   broker.user: The hub's account at the broker. Goes with `passwordFile`.
   broker.passwordFile: The file with the password of `user`.
   broker.caFile: The certificates (PEM) that the broker's certificate is checked against, instead of the usual ones.
@@ -179,7 +179,7 @@ keys:
   alerts.page: The address of the web UI, for links in messages.
   alerts.offline: How long a site must be offline, or a version suspect, before an alert.
   alerts.stuck: How long a fault or an update at an online site may last before an alert.
-  alerts.backup: How old the newest `skerry-hub backup` may get before an alert.
+  alerts.backup: How old the newest backup may get before an alert.
   alerts.certificate: How long before its certificate expires the hub sends an alert.
   alerts.webhook.url: The address that gets each alert as JSON.
   alerts.webhook.secretFile: "The file with the secret of the signature in `X-Hub-Signature-256`."
@@ -199,7 +199,7 @@ keys:
   alerts.email.caFile: As `repository.caFile`, for this server.
   alerts.email.from: The sender.
   alerts.email.to: The recipients.
-  login.required: Whether viewing the fleet needs a login also on the port without TLS. On the port with TLS it always does.
+  login.required: With `false`, anyone who reaches the port without TLS can view the whole fleet and read the mirror. The port with TLS always needs a login.
   login.provider.issuer: The address of the OpenID provider.
   login.provider.clientId: The id of the hub at the provider.
   login.provider.clientSecretFile: The file with the hub's secret at the provider.
@@ -221,7 +221,7 @@ defaults:
   http.tokenFile: no shared token
   http.hookSecretFile: no webhook
   http.names: "`http.host`"
-  mqtt.proof: "`required`"
+  backupDir: "`backups` in `dataDir`"
   broker.user: no login
   broker.caFile: public authorities
   broker.tokenFile: no broker may ask

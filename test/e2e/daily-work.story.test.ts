@@ -46,7 +46,7 @@ async function fleet() {
 }
 
 /** This hub has never made a backup, and that is all that needs a person. */
-const WELL = /\n2 sites: 2 healthy\n\n(! The hub has no backup\n.*\n\n)?pos /;
+const WELL = /\n2 sites: 2 healthy\n\npos /;
 
 test("a fleet with this hub", async () => {
   const { skerry, scan } = await fleet();

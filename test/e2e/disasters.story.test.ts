@@ -163,9 +163,7 @@ page: none
 afterAll(() => undo.all());
 
 test("a hub that is lost comes back from its backup", LONG, async () => {
-  expect(await run("skerry fleet status")).toContain("The hub has no backup");
   await run(commandsOf("Prepare").join(""));
-  expect(await run("skerry fleet status")).not.toContain("backup");
   await loseServer();
   await run(commandsOf("The hub is lost").join(""));
   await startHub();

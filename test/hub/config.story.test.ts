@@ -38,9 +38,15 @@ test("defaults are filled in, and paths are relative to the file", () => {
     lease: "15s",
     mqtt: { host: "127.0.0.1", port: 1883 },
     http: { host: "127.0.0.1", port: 8080, tokenFile: join(dir, "token") },
+    login: { required: true },
     assignmentsExpire: "30d",
     log: "info",
   });
+});
+
+test("`mqtt.proof` is refused with its line", () => {
+  writeFileSync(file, LINES.join("\n").replace("port: 1883", "port: 1883, proof: required"));
+  expect(() => readConfig(file)).toThrow(expect.objectContaining({ code: "schema", where: `${file}:6 /mqtt/proof` }));
 });
 
 test("the repository can have credentials and a CA", () => {

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { CliEnvironment } from "../../cli/context.ts";
 import { runSkerry } from "../../cli/program.ts";
-import type { HubConfig } from "../../hub/config.ts";
+import { type HubConfig, readConfig } from "../../hub/config.ts";
 import { type RunningHub } from "../../hub/process/run-hub.ts";
 import { notice } from "../../hub/store/notice.ts";
 import { sqliteStore } from "../../hub/store/sqlite.ts";
@@ -24,6 +24,7 @@ import { commitFiles, createRepository } from "../lab/git/repository.ts";
 import { type GitServer, startGitServer } from "../lab/git/server.ts";
 import { signedFiles, signedRoot } from "../support/fleet.ts";
 import { freePort } from "../support/free-port.ts";
+import { pretendPublicPeers } from "../support/public-peers.ts";
 import { waitFor } from "../support/wait.ts";
 import { Browser } from "./people/browser.ts";
 import { TestProvider } from "./people/provider.ts";
@@ -113,6 +114,22 @@ test("a person who signed in at the provider stays signed in after a restart of 
     code: 1,
     lines: [expect.stringContaining("row 1 was changed, or a row before it")],
   });
+});
+
+test("by default, the port without TLS needs a login, and takes tokens only from private addresses", async () => {
+  await hub?.stop();
+  const { login: _, ...withoutLogin } = config;
+  writeFileSync(join(dir, "hub.yaml"), JSON.stringify(withoutLogin));
+  hub = await startWholeHub(dir, readConfig(join(dir, "hub.yaml")));
+  const status = async (path: string, headers = {}) => (await fetch(`${hub?.url}${path}`, { headers })).status;
+  const token = { authorization: "Bearer the-shared-random-word" };
+  for (const path of ["/api/v1/sites", "/api/v1/events", "/api/v1/fleet/export", "/mirror/index.json", "/metrics"]) {
+    expect([path, await status(path)]).toEqual([path, 401]);
+    expect([path, await status(path, token)]).toEqual([path, 200]);
+  }
+  expect(await status("/readyz")).toBe(200);
+  pretendPublicPeers();
+  expect(await status("/api/v1/sites", token)).toBe(403);
 });
 
 test("`skerry login` opens a browser, and its session serves all commands until `skerry logout`", async () => {

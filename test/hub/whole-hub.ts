@@ -23,6 +23,7 @@ export function configureHub(dir: string, git: Pick<GitServer, "url">): HubConfi
     assignKey: join(dir, "assign"),
     mqtt: { host: "127.0.0.1", port: 0 },
     http: { host: "127.0.0.1", port: 0 },
+    login: { required: false },
     lease: "15s",
     assignmentsExpire: "30d",
     log: "error",

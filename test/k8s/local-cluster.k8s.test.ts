@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { startFakeRegistry } from "../cli/build/fake-registry.ts";
@@ -99,5 +99,7 @@ test("docs/start/local-cluster.md runs the chart of `helm create`, heals it and 
   expect(output).toMatch(/add --context NAME.*\nexit 2\n.*has an agent \(site laptop of fleet trial\).*\nexit 1/);
   expect(output).toMatch(/=\.\.\/(\S+)\n.*=\.\.\/\.\.\/(\S+)\n\2\n\1\n/);
   expect(output).toContain("left: []");
+  const kept = readdirSync(join(home, ".config/skerry"), { recursive: true, withFileTypes: true });
+  expect(kept.filter((entry) => entry.isFile())).toEqual([]);
   expect(output).toMatch(/has an agent \(apps\/v1 Deployment skerry-system\/skerry-agent\).*\nexit 1/);
 });

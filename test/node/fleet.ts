@@ -216,6 +216,7 @@ export class Fleet {
       assignKey: "private/hub",
       mqtt: { port: 21883 },
       http: { port: 21080 },
+      login: { required: false },
       tls: {
         names: ["hub.wan.test"],
         https: { port: 21444 },

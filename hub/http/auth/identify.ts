@@ -6,7 +6,7 @@ import { bearerToken, hostName, isSameOrigin, loginOf } from "../request-guard.t
 import { JOIN_PATHS } from "../routes/join-routes.ts";
 import { MIRROR_PATH, missingFile } from "../routes/mirror-files.ts";
 import { authenticate, type Caller, unauthorized } from "./auth.ts";
-import { readCookie } from "./session-cookie.ts";
+import { isSafeForSecrets, readCookie } from "./session-cookie.ts";
 
 export const GIT_HOOK_PATH = "/hooks/git";
 /** Requests to these paths carry their own proofs. */
@@ -20,8 +20,8 @@ const SIGN_IN = /^\/(?:login(?:\/.*)?|logout|app\.css|icon\.svg|[\w-]+\.woff2)$/
 const RECHECK_MS = 1_000;
 
 /**
- * Finds out who sends the request and what they may see. With `siteLogin`, as on the open internet,
- * even reading requires a login. Sites access their own part of the mirror with their key.
+ * Finds out who sends the request and what they may see. With `siteLogin`, even reading requires a
+ * login. Sites access their own part of the mirror with their key.
  */
 export function identify(options: ApiOptions, access: FleetAccess): MiddlewareHandler {
   const { siteLogin, clock } = options;
@@ -79,6 +79,11 @@ async function callerOf(
     return { kind: "person", ...person, session: { until, by } };
   };
   const login = loginOf(req);
+  if (bearerToken(login) !== undefined && !isSafeForSecrets(context)) {
+    return problemResponse("forbidden", "without TLS, the hub accepts a token only from a private network", {
+      fix: "use the https address of the hub, and replace this token, because others may have read it",
+    });
+  }
   if (login !== undefined) {
     const caller = await authenticate(login, options);
     const secret = bearerToken(login);

@@ -6,10 +6,10 @@ import { callerAddress } from "../origin.ts";
 type CookieName = "skerry-session" | "skerry-sign-in";
 
 /**
- * Without TLS, cookies are allowed only in private networks, because an eavesdropper could copy
- * them.
+ * Without TLS, cookies and tokens are allowed only in private networks, because an eavesdropper
+ * could copy them.
  */
-export function mayHaveCookies(context: Context): boolean {
+export function isSafeForSecrets(context: Context): boolean {
   return isSecure(context) || isPrivateHost(callerAddress(context));
 }
 

@@ -9,7 +9,7 @@ import { problemResponse } from "../problem-response.ts";
 import { limitBody } from "../request-body.ts";
 import { bearerToken, isSameOrigin } from "../request-guard.ts";
 import { addCommandLoginRoutes, giveCode, leaveFor, parseLoginRequest } from "./command-login-routes.ts";
-import { dropCookie, mayHaveCookies, readCookie, writeCookie } from "./session-cookie.ts";
+import { dropCookie, isSafeForSecrets, readCookie, writeCookie } from "./session-cookie.ts";
 import { signInPage } from "./sign-in-page.ts";
 
 /** One address may send this many wrong tokens in a minute. */
@@ -45,7 +45,7 @@ export function addSignInRoutes(app: Hono, options: ApiOptions): void {
   };
 
   app.use("/login/*", async (context, next) => {
-    if (mayHaveCookies(context)) return next();
+    if (isSafeForSecrets(context)) return next();
     return problemResponse("forbidden", "without TLS, signing in works only from a private network", {
       fix: "use the https address of the hub",
     });

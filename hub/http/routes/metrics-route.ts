@@ -8,9 +8,8 @@ import { problemResponse } from "../problem-response.ts";
 const PATH = "/metrics";
 
 /**
- * Serves the metrics on the port without TLS as openly as the probes, because Prometheus finds a
- * hub by its address and the metrics contain only counts. Add this route before those that identify
- * the caller.
+ * Serves the metrics as openly as the probes, on a port that needs no login. Add this route before
+ * those that identify the caller.
  */
 export function addOpenMetrics(app: Hono, { metrics }: Pick<ApiOptions, "metrics">): void {
   if (metrics !== undefined) app.get(PATH, (context) => answer(context, metrics));
@@ -36,7 +35,7 @@ export function addMetricsWithoutDatabase(app: Hono, { metrics, hub }: ApiOption
   });
 }
 
-/** Serves the metrics on the internet-facing port, to callers who may see the whole fleet. */
+/** Serves the metrics on a port that needs a login, to callers who may see the whole fleet. */
 export function addProtectedMetrics(app: Hono, { metrics }: ApiOptions): void {
   if (metrics === undefined) return;
   app.get(PATH, (context) =>

@@ -45,6 +45,7 @@ export class HubMachine {
         keyFile: "tls.pem",
       },
       http: { port: ports.http, tokenFile: "token" },
+      login: { required: false },
       monitoring: { port: ports.monitoring },
       store: { postgres: `postgres://skerry@127.0.0.1:${line.port}/skerry` },
     });

@@ -17,6 +17,7 @@ import { beforeEach, expect, test, vi } from "vitest";
 import { backupCommand } from "../../../hub/admin/backup-command.ts";
 import { restoreCommand } from "../../../hub/admin/restore-command.ts";
 import { tokenCommand } from "../../../hub/admin/token-command.ts";
+import { backUpInChild } from "../../../hub/process/daily-backups.ts";
 import { recordBackup, serverStore } from "../../../hub/process/open-store.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
 import type { Store } from "../../../hub/store/store.ts";
@@ -68,7 +69,7 @@ async function run(command: string, file: string, journal: Journal = noJournal):
   });
   const write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   try {
-    await program.parseAsync([command, at(file), "--config", at("hub.yaml")], { from: "user" });
+    await program.parseAsync([...command.split(" "), at(file), "--config", at("hub.yaml")], { from: "user" });
     return write.mock.calls.join("");
   } catch (error) {
     return formatError(error);
@@ -138,13 +139,18 @@ test("tokens and join files that were revoked after the backup stay revoked, als
   }
 });
 
-test("the empty database of a new hub revokes no token of the backup", async () => {
-  await changeToken("create", "ada");
+test("without the old database, no revoked token comes back, unless a person vouches for the tokens", async () => {
+  for (const name of ["ada", "leaver"]) await changeToken("create", name);
   expect(await run("backup", "copy.db")).toContain(WRITTEN);
+  await changeToken("revoke", "leaver");
   await store.close();
   rmSync(at("data/hub.db"));
+  expect(await run("restore", "copy.db")).toContain("the token of leaver is dropped");
   expect(await peopleWithTokens()).toEqual([]);
-  expect(await run("restore", "copy.db")).toContain(DONE);
+  expect(await run("restore --keep-tokens", "copy.db")).toContain(DONE);
+  expect(await peopleWithTokens()).toEqual(["ada", "leaver"]);
+  await changeToken("revoke", "leaver");
+  expect(await run("restore --keep-tokens", "copy.db")).toContain("the token of leaver stays revoked");
   expect(await peopleWithTokens()).toEqual(["ada"]);
 });
 
@@ -287,4 +293,15 @@ test.each([
   await expect(observe(store)).rejects.toThrow("the database is damaged");
   await store.close();
   expect(await run("restore", "copy.db")).toContain(DONE);
+});
+
+test("the backup that a running hub makes of itself can be restored", async () => {
+  const backUp = backUpInChild(new URL("../../../dist/skerry-hub.js", import.meta.url).href, at("hub.yaml"));
+  const { signal } = new AbortController();
+  await backUp(at("daily.db"), signal);
+  await expect(backUp(at("token"), signal)).rejects.toThrow("this file exists, and is not a backup");
+  await store.close();
+  rmSync(at("data"), { recursive: true });
+  expect(await run("restore", "daily.db")).toContain(DONE);
+  expect((await stateIn(at("data/hub.db"))).meta).toEqual({ term: 4, restored: RESTORED });
 });

@@ -4,6 +4,7 @@ import { generate, parser } from "mqtt-packet";
 import { expect, onTestFinished, test } from "vitest";
 import { externalBroker } from "../../../hub/broker/external-broker.ts";
 import { FakeClock } from "../../support/clock.ts";
+import { pretendPublicPeers } from "../../support/public-peers.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { waitFor } from "../../support/wait.ts";
 
@@ -28,6 +29,22 @@ test("a hub whose lease has ended leaves the session at the broker to the next o
   lease.isValid = true;
   clock.advance(1_000);
   await once(server, "connection");
+});
+
+test("without TLS, a broker at a public address gets not a byte", async () => {
+  pretendPublicPeers();
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const url = `mqtt://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const parts = { fleet: "shops", sites: () => [], isOnline: () => true, random: () => 0.5, log: quiet };
+  const bus = externalBroker(
+    { ...parts, url, user: "hub", password: "secret", clock: new FakeClock(0) },
+    { onMessage: async () => {}, onViolation: () => {} },
+  );
+  onTestFinished(() => (server.close(), bus.close()));
+  const [socket] = (await once(server, "connection")) as [Socket];
+  expect(await socket.toArray()).toEqual([]);
+  expect(bus.failure()).toContain("`broker.url` needs mqtts://");
 });
 
 test("after a crash of the broker, a site counts as connected only when the hub hears from it", async () => {

@@ -8,7 +8,7 @@ import { createAuthority } from "../../lab/git/certificates.ts";
 
 const MODES = ["", "disable", "allow", "prefer", "require"];
 
-test("sslmode means what it means for psql", NEEDS_POSTGRES, async () => {
+test("sslmode is as in psql, but by default another machine needs a valid certificate", NEEDS_POSTGRES, async () => {
   const server = await PostgresServer.start(["fsync=off"]);
   onTestFinished(() => server.remove());
   const way = async (url: string, mode: string, ca?: string) => {
@@ -25,6 +25,9 @@ test("sslmode means what it means for psql", NEEDS_POSTGRES, async () => {
   const ways = (url: string) => Promise.all(MODES.map((mode) => way(url, mode)));
   const [open, strict] = [server.url("postgres"), await server.database("strict")];
   expect(await ways(open)).toEqual(["plain", "plain", "plain", "plain", "refused"]);
+  // This spelling leads to the test's server too, but the hub takes it for the name of another machine.
+  const remote = open.replace("127.0.0.1", "127.1");
+  expect(await ways(remote)).toEqual(["refused", "plain", "plain", "plain", "refused"]);
 
   const authority = createAuthority();
   const { key, cert } = authority.issue(["db.test"]);
@@ -46,6 +49,7 @@ test("sslmode means what it means for psql", NEEDS_POSTGRES, async () => {
   await server.end();
   await server.begin(["ssl=on", "ssl_ca_file=ca.crt"]);
   expect(await ways(open)).toEqual(["tls", "plain", "plain", "tls", "tls"]);
+  expect(await ways(remote)).toEqual(["refused", "plain", "plain", "tls", "tls"]);
   expect(await ways(strict)).toEqual(["tls", "refused", "tls", "tls", "tls"]);
   expect(await way(open, "verify-ca", authority.ca)).toBe("tls");
   expect(await way(open, "verify-ca", createAuthority("Another").ca)).toBe("refused");

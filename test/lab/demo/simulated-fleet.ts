@@ -171,6 +171,7 @@ lease: 2m
 assignKey: assign
 mqtt: { host: 127.0.0.1, port: ${ports.mqtt} }
 http: { host: 127.0.0.1, port: ${ports.http} }
+login: { required: false }
 tls:
   names: [${HUB_NAME}, 127.0.0.1]
   https: { host: 127.0.0.1, port: ${ports.https} }

@@ -160,6 +160,8 @@ function makeHub(options: {
       `assignKey: ${join(fleet.keys, "assign")}`,
       `mqtt: { host: 127.0.0.1, port: ${mqttPort} }`,
       `http: { host: 127.0.0.1, port: ${httpPort}${tokenFile === undefined ? "" : `, tokenFile: ${tokenFile}`} }`,
+      // A visitor sees the fleet with one click.
+      "login: { required: false }",
       ...more,
       "",
     ].join("\n"),

@@ -91,6 +91,7 @@ poll: 1s
 assignKey: ${join(fleet.keys, "assign")}
 mqtt: { port: ${await freePort()} }
 http: { port: ${await freePort()} }
+login: { required: false }
 tls: { names: ["127.0.0.1"], https: { host: 127.0.0.1, port: ${port} }, certFile: hub.crt, keyFile: hub.key }
 `,
   );

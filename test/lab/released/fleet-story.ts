@@ -45,7 +45,7 @@ export class FleetStory {
   async restoreBackup(): Promise<void> {
     for (const lost of ["hub", "assign", "tls.pem", "keys/assign", "hook-secret"])
       rmSync(join(this.fleet.dir, lost), { recursive: true, force: true });
-    await this.run("skerry-hub restore ../backup.db --config ../hub.yaml");
+    await this.run("skerry-hub restore ../backup.db --keep-tokens --config ../hub.yaml");
   }
 
   /** Replaces the hub's database with a server of PostgreSQL that has the stored dump. */

@@ -32,7 +32,10 @@ export async function initFleet(
       .replace("dataDir: data", "dataDir: hub")
       .replace("poll: 10s", "poll: 1s")
       .replace("https: {", "https: { host: 127.0.0.1,")
-      .replace(/^http: .*/m, `http: { port: ${ports.http} }\nmqtt: { port: ${ports.mqtt} }`),
+      .replace(
+        /^http: .*/m,
+        `http: { port: ${ports.http} }\nmqtt: { port: ${ports.mqtt} }\nlogin: { required: false }`,
+      ),
   );
   const token = await story.run("skerry-hub token create --config ../hub.yaml --name ada --role admin");
   for (const file of ["token", "tokens/ada"]) writeFileSync(join(dir, file), token.trim());

@@ -100,6 +100,8 @@ export async function openStoredFleet(release: Release, undo: Undo, opening: Ope
   }
   writeFileSync(join(dir, "token"), release === "0.1.0" ? TOKEN_OF_0_1_0 : fleet.read("tokens/ada"));
   fleet.edit("hub.yaml", (text) => text.replace(/^ {2}webhook: .*\n(?: {2}.*\n)+/m, settings));
+  // This is the upgrade step for those who view the fleet without a token.
+  fleet.edit("hub.yaml", (text) => (/^login:/m.test(text) ? text : `${text}login: { required: false }\n`));
   return Object.assign(fleet, { received });
 }
 

@@ -132,6 +132,7 @@ lease: ${lease}
 assignKey: assign
 mqtt: { port: 0 }
 http: { port: 0 }
+login: { required: false }
 tls: { names: [localhost], https: { host: 127.0.0.1, port: ${port} }, certFile: hub.pem, keyFile: hub.pem }
 `,
     );

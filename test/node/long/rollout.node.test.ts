@@ -83,7 +83,7 @@ async function restoreHub(): Promise<void> {
   const askIfReady = () => node.inWan("curl", "-fsS", "http://127.0.0.1:21080/readyz");
   await eventually(() => expect(askIfReady()).rejects.toThrow("exit code 7"));
   rmSync(join(node.folder, "hub"), { recursive: true, maxRetries: 3 });
-  await node.inWan("node", HUB, "restore", "backup.db", "--config", "hub.yaml");
+  await node.inWan("node", HUB, "restore", "backup.db", "--keep-tokens", "--config", "hub.yaml");
   await node.inWan("sh", "-c", 'setsid node "$0" run --config hub.yaml >>log/hub.log 2>&1 &', HUB);
   await eventually(askIfReady);
 }
