@@ -117,6 +117,7 @@ kubernetes:
   - runs-pods.ts
   - service-port.ts
   - service-reservations.ts
+  - site-keys.ts
   - sops-secret.ts
 
 # Schemas of all messages between agent and hub.

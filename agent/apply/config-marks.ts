@@ -9,6 +9,7 @@ import {
 } from "../../shared/kubernetes/kube-object.ts";
 import { appliedFields, leafPaths, type ObjectPath } from "../../shared/kubernetes/managed-fields.ts";
 import { manuallyOwnedFields } from "../../shared/kubernetes/manual-edits.ts";
+import { withSiteKeys } from "../../shared/kubernetes/site-keys.ts";
 import { ALL_KEYS, type ConfigRead, type RestartRole } from "../../shared/render/config-readers.ts";
 import type { Kube } from "../kube/kube.ts";
 import { omitForeignFields } from "./omit-foreign-fields.ts";
@@ -83,7 +84,7 @@ export function changedKeys(
   // An apply does not remove keys that a controller has added.
   const removable = [
     ...leafPaths(appliedFields(live, FIELD_MANAGER) ?? {}),
-    ...manuallyOwnedFields(live, ignored).flatMap(({ paths }) => paths),
+    ...manuallyOwnedFields(withSiteKeys(live, desired), ignored).flatMap(({ paths }) => paths),
   ].flatMap(([field = "", key = ""]) => (DATA_FIELDS.includes(field.slice(2)) ? [key.slice(2)] : []));
   const changed = [...after.keys(), ...removable].filter((key) => before.get(key) !== after.get(key));
   return keys.filter((key) => (key === ALL_KEYS ? changed.length > 0 : changed.includes(key)));

@@ -11,6 +11,7 @@ import {
   matchesLiveItem,
 } from "../../shared/kubernetes/managed-fields.ts";
 import { isManualManager } from "../../shared/kubernetes/manual-edits.ts";
+import { SITE_KEYS_ANNOTATION, SITE_KEYS_MANAGER } from "../../shared/kubernetes/site-keys.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import type { Ownership } from "../kube/kube.ts";
 import { mergedEntries } from "./take-ownership.ts";
@@ -61,7 +62,8 @@ function withoutFields(value: Json, fields: FieldSet, keys: readonly string[] = 
 /** Gives the fields back to their earlier managers, which keep what they have written since. */
 export function earlierOwnership(earlier: KubeObject, live: KubeObject): Ownership {
   const entries = [...managedFieldsEntries(earlier), ...managedFieldsEntries(live).filter((each) => !isOurApply(each))];
-  const managedFields = mergedEntries(entries);
+  const managedFields = mergedEntries(entries.filter(({ manager }) => manager !== SITE_KEYS_MANAGER));
+  const dropAnnotations = SITE_KEYS_ANNOTATION in objectAt(live.metadata, "annotations") ? [SITE_KEYS_ANNOTATION] : [];
   // The API server ignores an empty list, and clears the field for a list with one empty entry.
-  return { managedFields: managedFields.length === 0 ? [{}] : managedFields, dropAnnotations: [] };
+  return { managedFields: managedFields.length === 0 ? [{}] : managedFields, dropAnnotations };
 }

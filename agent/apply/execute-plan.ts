@@ -6,17 +6,16 @@ import {
   type KubeObject,
   type ObjectRef,
 } from "../../shared/kubernetes/kube-object.ts";
-import type { Journal } from "../../shared/ports.ts";
 import { journaled } from "../../shared/process/journaled.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
-import { type Kube, KubeError } from "../kube/kube.ts";
+import { KubeError } from "../kube/kube.ts";
 import { type ApplyPlan, LEFT_TO_HELM, type Step } from "../plan/apply-plan.ts";
 import type { Origin } from "../plan/object-history.ts";
 import type { AgentStore, InventoryRow, JobUpdate } from "../store/store.ts";
 import { type ApplyResult, applyObject, isHealing } from "./apply-object.ts";
 import { safePropagation } from "./claim-guard.ts";
 import { areAllAccepted, describeDifferences, type FieldDifference, findDifferences } from "./differences.ts";
-import { readOrigin, restoreObject } from "./existing-objects.ts";
+import { prepareTakeover, restoreObject, type TakeoverDeps } from "./existing-objects.ts";
 import { leaveToHelm } from "./leave-to-helm.ts";
 import type { Failure } from "./retry-policy.ts";
 import { takeScaledReplicas } from "./take-ownership.ts";
@@ -26,13 +25,11 @@ import { withUnpinnedImages } from "./unpinned-images.ts";
 const PARALLEL_STEPS = 8;
 const RELEASE_ATTEMPTS = 10;
 
-export interface ExecutorDeps {
-  kube: Kube;
+export interface ExecutorDeps extends TakeoverDeps {
   store: AgentStore;
   /** Records the answers of the API server, which arrive before the watch events. */
   live: { recordApplied(object: KubeObject, as?: Fingerprint): void; recordDeleted(ref: ObjectRef, uid: string): void };
   fingerprint(object: KubeObject, overlooked?: IgnoredFields): Fingerprint;
-  journal: Journal;
   /**
    * This is called in the transaction before Jobs are created, and in the transaction that stores
    * their results.
@@ -155,7 +152,7 @@ async function executeStep(
   const { kube, live, journal } = deps;
   switch (step.do) {
     case "apply": {
-      const origin = step.readsOrigin ? await readOrigin(step.object, kube) : null;
+      const origin = step.readsOrigin ? await prepareTakeover(step.object, deps) : null;
       if (origin !== null) deps.recordOrigin(step.ref, origin);
       const result = await applyObject(step, { ...deps, allow }).catch((error: unknown) =>
         keepIfUnchanged(error, step, previous.get(formatRef(step.ref)), deps),

@@ -1,22 +1,31 @@
+import { ageDecrypt, ageEncrypt } from "../../shared/crypto/age-file.ts";
+import type { AgeIdentity } from "../../shared/crypto/age-key.ts";
 import { installsRelease, releaseOf } from "../../shared/kubernetes/helm-releases.ts";
 import { isPartOfK3s } from "../../shared/kubernetes/keep-marks.ts";
 import { FIELD_MANAGER, isSecret, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { appliedFields } from "../../shared/kubernetes/managed-fields.ts";
+import { newSiteKeys, SITE_KEYS_ANNOTATION, SITE_KEYS_MANAGER } from "../../shared/kubernetes/site-keys.ts";
 import { journaled } from "../../shared/process/journaled.ts";
 import { isProtected } from "../../shared/render/data-protection.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
-import type { Kube } from "../kube/kube.ts";
 import type { Step } from "../plan/apply-plan.ts";
 import type { Origin } from "../plan/object-history.ts";
 import { type ApplyDeps, applyObject } from "./apply-object.ts";
 import { earlierOwnership, packValues, restoringManifest, unpackValues } from "./earlier-values.ts";
 import { claimsOfRelease } from "./release-claims.ts";
 
+export interface TakeoverDeps extends Pick<ApplyDeps, "kube" | "journal"> {
+  /** The agent writes no plaintext of a Secret to its disk, so it encrypts a copy for this key. */
+  boxKey: AgeIdentity;
+}
+
 /**
  * Finds out what the cluster has in the place of an object that the bundle is about to apply for
- * the first time. Returns null if a bundle has applied the object that is there.
+ * the first time. Returns null if a bundle has applied the object that is there. Otherwise the
+ * keys that only the site has are protected first.
  */
-export async function readOrigin(desired: KubeObject, kube: Kube): Promise<Origin | null> {
+export async function prepareTakeover(desired: KubeObject, deps: TakeoverDeps): Promise<Origin | null> {
+  const { kube, boxKey } = deps;
   const live = await kube.get(refOf(desired));
   if (live === null || live.metadata["deletionTimestamp"] !== undefined) {
     // A new HelmChart can adopt a release that somebody has installed by hand.
@@ -24,13 +33,27 @@ export async function readOrigin(desired: KubeObject, kube: Kube): Promise<Origi
     return { is: isNew ? "new-release" : "new" };
   }
   if (BUNDLE_LABEL in objectAt(live.metadata, "labels") && !isPartOfK3s(live)) return null;
+  await noteSiteKeys(live, desired, deps);
+  const packed = packValues(live);
+  const copy = isSecret(live)
+    ? { values: null, sealed: ageEncrypt(Buffer.from(packed), boxKey.recipient) }
+    : { values: packed };
   return {
     is: "existing",
     uid: String(live.metadata["uid"]),
-    // The agent writes no plaintext of a Secret to its disk.
-    values: isSecret(live) ? null : packValues(live),
+    ...copy,
     isTouched: appliedFields(live, FIELD_MANAGER) !== null,
   };
+}
+
+async function noteSiteKeys(live: KubeObject, desired: KubeObject, { kube, journal }: TakeoverDeps): Promise<void> {
+  const keys = newSiteKeys(live, desired);
+  if (keys === null) return;
+  const { name, namespace } = live.metadata;
+  const metadata = { name, namespace, annotations: { [SITE_KEYS_ANNOTATION]: keys } };
+  const note = { apiVersion: live.apiVersion, kind: live.kind, metadata } as KubeObject;
+  const options = { manager: SITE_KEYS_MANAGER, force: true, dryRun: false };
+  await journaled(journal, "kube.apply", () => kube.apply(note, options));
 }
 
 /**
@@ -39,10 +62,10 @@ export async function readOrigin(desired: KubeObject, kube: Kube): Promise<Origi
  */
 export async function restoreObject(
   { ref, stage, uid, values }: Extract<Step, { do: "restore" }>,
-  deps: ApplyDeps,
+  deps: ApplyDeps & TakeoverDeps,
 ): Promise<boolean> {
-  const { kube, journal } = deps;
-  const earlier = unpackValues(values);
+  const { kube, journal, boxKey } = deps;
+  const earlier = unpackValues(isSecret(ref) ? ageDecrypt(values, [boxKey]).toString() : values);
   const live = await kube.get(refOf(earlier));
   if (live !== null && appliedFields(live, FIELD_MANAGER) === null) return true;
   const mayRecreate = live?.metadata["uid"] !== uid && !isProtected(ref);

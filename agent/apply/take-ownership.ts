@@ -14,6 +14,7 @@ import {
 } from "../../shared/kubernetes/managed-fields.ts";
 import { manuallyOwnedFields } from "../../shared/kubernetes/manual-edits.ts";
 import { isScaled, isScaledToZero, REPLICAS } from "../../shared/kubernetes/replicas.ts";
+import { withSiteKeys } from "../../shared/kubernetes/site-keys.ts";
 import type { Ownership } from "../kube/kube.ts";
 
 /**
@@ -38,7 +39,7 @@ export function takeOwnership(
   keepsReplicas = true,
 ): Ownership | null {
   const entries = managedFieldsEntries(live);
-  const manual = manuallyOwnedFields(live, ignored);
+  const manual = manuallyOwnedFields(withSiteKeys(live, desired), ignored);
   let owned = entries.find(isOurApply)?.fields ?? {};
   for (const { entry, paths } of manual)
     owned = paths.reduce((fields, path) => addFieldsAt(fields, entry.fields, path), owned);

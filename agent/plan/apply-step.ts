@@ -67,8 +67,9 @@ function chartUpdate({ wanted, verdict }: ObjectContext, { desired, isRollingBac
 }
 
 /**
- * A first version cannot be rolled back, so it saves the request for most objects. If it fails,
- * the next version must still be able to undo a new Helm release, or a change in `kube-system`.
+ * A first version that cannot be undone, as after the loss of a disk, saves the request for most
+ * objects. If it fails, the next version must still be able to undo a new Helm release, or a change
+ * in `kube-system`.
  */
 function needsOrigin({ wanted: { ref }, name, row, observed }: ObjectContext, input: PlanInput): boolean {
   const { history, committed, isSettled } = input;

@@ -18,7 +18,7 @@ export type Origin =
   /** The object is a new HelmChart or HelmRelease, whose release has no volume claim yet. */
   | { is: "new-release" }
   /** `isTouched` means that the agent already owns some of the object's fields. */
-  | ({ is: "existing"; isTouched: boolean } & Pick<Takeover, "uid" | "values">);
+  | ({ is: "existing"; isTouched: boolean } & Pick<Takeover, "uid" | "values" | "sealed">);
 
 /** What the history means for the running revision. Objects are named by `identityOf`. */
 export interface ObjectHistory {
@@ -72,16 +72,22 @@ export function withOrigin(
   // An interrupted attempt has saved the object already, and may have changed it since.
   if (known !== undefined && !known.isCommitted && origin.isTouched) return state;
   const elsewhere = ofSite().flatMap((each) => (each.bundle === state.bundle ? [] : (each.takeovers ?? [])));
-  const size = [...elsewhere, ...others, origin].reduce((sum, { values }) => sum + (values?.length ?? 0), 0);
-  const values = size > MAX_SAVED_CHARACTERS ? null : origin.values;
+  const size = [...elsewhere, ...others, origin].reduce((sum, each) => sum + (copyOf(each)?.length ?? 0), 0);
+  const { values, sealed } = origin;
+  const copy = size > MAX_SAVED_CHARACTERS ? { values: null } : { values, ...(sealed !== undefined && { sealed }) };
   const takeover: Takeover = {
     object,
     uid: origin.uid,
-    values,
+    ...copy,
     after: state.committed?.pair ?? [0, 0],
     isCommitted: false,
   };
   return { ...state, takeovers: [...others, takeover], newReleases: otherReleases };
+}
+
+/** Returns null if there was no room to save the object. */
+export function copyOf({ values, sealed }: Pick<Takeover, "values" | "sealed">): string | null {
+  return sealed ?? values;
 }
 
 /** Notes which takeovers are committed, and forgets those that no rollback can undo any more. */

@@ -17,6 +17,7 @@ import type { InventoryRow, Takeover } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { deletionMessage } from "./apply-step.ts";
 import { beforeDeletion } from "./chart-objects.ts";
+import { copyOf } from "./object-history.ts";
 import { countLeftToOthers } from "./owner-of-moving-object.ts";
 import { owningBundle, pendingBundle } from "./ownership.ts";
 import { isCustomResource, isUsedByPods, stageOf } from "./stages.ts";
@@ -230,9 +231,9 @@ function takeoverToUndo(ref: ObjectRef, { history }: PlanInput): Takeover | unde
 
 function restoreStep(ref: ObjectRef, input: PlanInput): Step | WaitingObject | null {
   const takeover = takeoverToUndo(ref, input);
-  if (takeover?.values == null) return null;
-  const { uid, values } = takeover;
-  return afterBackoff({ do: "restore", stage: BEFORE_ALL_STAGES, ref, uid, values }, input);
+  const values = takeover && copyOf(takeover);
+  if (takeover === undefined || values == null) return null;
+  return afterBackoff({ do: "restore", stage: BEFORE_ALL_STAGES, ref, uid: takeover.uid, values }, input);
 }
 
 function whyKept({ ref, keep, isPartOfK3s, hasForeignData }: ObservedObject, input: PlanInput): string | null {

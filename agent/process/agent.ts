@@ -390,6 +390,7 @@ export class Agent {
       site: config.site,
       unseal: this.identity.unseal,
       fingerprint,
+      boxKey: this.site.boxKey.identity,
       live,
       hubSession,
       hub: this.hub,

@@ -20,7 +20,7 @@ import { heldObjects } from "../plan/ownership.ts";
 import { recentlyPruned, returnedObjects } from "../plan/pruned-objects.ts";
 import type { Trust, Unseal } from "../sources/trust.ts";
 import type { BundleState, InventoryRow, Revision } from "../store/store.ts";
-import { isMoving, isSameRevision, isUpdating } from "../target/bundle-state.ts";
+import { canUndo, isMoving, isSameRevision, isUpdating } from "../target/bundle-state.ts";
 import type { Decision, DecisionInput } from "../target/decide.ts";
 import { isUpgrade } from "../target/job-records.ts";
 import type { TrialState } from "../target/trial-state.ts";
@@ -329,6 +329,7 @@ export class BundleReconciler {
     if (decision.do === "start") {
       const checks = this.resolver.content(next.running, trust)?.manifest.health.checks;
       next = this.hubContact.begin(state, next, checks);
+      if (canUndo(this.bundle, state, store.versionMarks().has(this.bundle))) next = { ...next, canUndo: true };
     }
     const { digest, version } = next.running;
     if (event !== null) {

@@ -85,8 +85,9 @@ export function evaluate(
   const hasOwnAgent = rendered.objects.some(({ ref }) => isAgentIn(ref, context.trial.deployment));
   // The agent that `skerry-agent install` started keeps running. So a failed successor has no
   // version to roll back to, and its Deployment is deleted. So is a first version that may have
-  // cut the site off from its hub.
-  const isUndone = state.state === "failed" && (newAgent !== null || (state.canUndo && state.awaitsHub) === true);
+  // cut the site off from its hub, or that has replaced what the site ran before.
+  const mayHaveCutLink = state.canUndo === true && state.awaitsHub === true;
+  const isUndone = state.state === "failed" && (newAgent !== null || mayHaveCutLink || state.givesBack === true);
   const desired = isUndone ? { ...rendered, objects: [] } : ownedPart(rendered, context.moves);
   const recorded = { run: state.up === true, records: state.jobs ?? [] };
   const jobs = updates ? withReruns(recorded, desired, state, context.committed) : recorded;

@@ -48,8 +48,7 @@ export class HubContact {
     if (hubCheckOf(checks) === undefined || isRollingBack(next)) return next;
     // The unfinished update that this update replaces may already have cut the link.
     const awaitsHub = isInReach || (before?.awaitsHub === true && isUpdating(before));
-    const canUndo = before === null ? !this.store.versionMarks().has(next.bundle) : before.canUndo === true;
-    return { ...next, ...(awaitsHub && { awaitsHub }), ...(canUndo && { canUndo }) };
+    return { ...next, ...(awaitsHub && { awaitsHub }) };
   }
 
   /**

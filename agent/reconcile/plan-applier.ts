@@ -1,3 +1,4 @@
+import type { AgeIdentity } from "../../shared/crypto/age-key.ts";
 import { formatRef, isJob } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { isHealing, restoresSameContent } from "../apply/apply-object.ts";
@@ -23,6 +24,7 @@ import { type FailedStep, logFailures, RetryTracker } from "./retry-tracker.ts";
 
 export interface PlanApplierDeps {
   fingerprint: Fingerprinter;
+  boxKey: AgeIdentity;
   store: AgentStore;
   live: LiveState;
   kube: Kube;

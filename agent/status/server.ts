@@ -99,8 +99,20 @@ function listenAt({ clock, log }: StatusServerDeps, where: string, listener: Req
 export function hostAndPort(address: string): { host?: string; port: number } {
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
-  const isEverywhere = host === "0.0.0.0" && process.env["KUBERNETES_SERVICE_HOST"] !== undefined;
+  const isEverywhere = host === "0.0.0.0" && isInPod();
   return { ...(!isEverywhere && { host }), port: Number(address.slice(colon + 1)) };
+}
+
+function isInPod(): boolean {
+  return process.env["KUBERNETES_SERVICE_HOST"] !== undefined;
+}
+
+/**
+ * A hold delays even a rollback, so the site's other Pods must not be able to ask for one. Only
+ * `kubectl port-forward` and `kubectl exec`, which RBAC guards, reach the Pod's loopback address.
+ */
+function isLoopback(address = ""): boolean {
+  return /^(?:::1|(?:::ffff:)?127\.0\.0\.1)$/.test(address);
 }
 
 interface Answer {
@@ -166,6 +178,8 @@ function html(status: number, body: string): Answer {
 
 async function submitForm(path: string, request: IncomingMessage, deps: StatusServerDeps): Promise<Answer> {
   if (path !== "/hold" && path !== "/release") return NOT_FOUND;
+  if (isInPod() && !isLoopback(request.socket.remoteAddress))
+    return text(403, "only people with access to the cluster may do this: open the page with `kubectl port-forward`");
   const body = await readBody(request);
   if (body === null) return text(413, "the form is too long");
   if (!isFromOurPage(request)) return text(403, "only the site page itself may send this form");

@@ -308,9 +308,11 @@ export interface BundleState {
   awaitsHub?: true;
   /**
    * No version has been committed yet, and the site has noted which objects existed before. So it
-   * can remove a failed version that has a `hub` check.
+   * can remove a failed version that has a `hub` check, or that has taken objects over.
    */
   canUndo?: true;
+  /** The first version has failed after it took objects over, so the site gives them back. */
+  givesBack?: true;
   /** The last objects that the site has deleted, the oldest first. */
   pruned?: readonly DeletedObject[];
   /** The `caBundle` fields that other clients have filled in, by object and webhook. */
@@ -372,6 +374,8 @@ export interface Takeover {
   uid: string;
   /** The object before the takeover, packed. It is null for a Secret, or if there was no room. */
   values: string | null;
+  /** A Secret is saved here instead, packed and then encrypted for the site's box key. */
+  sealed?: string;
   /** The order of the version that was committed before the takeover. */
   after: VersionOrder;
   /** This is true if a version with the object was committed, and no rollback has undone that. */

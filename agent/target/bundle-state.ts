@@ -78,6 +78,15 @@ export function startUpdate(
   return { bundle, running, state: "applying", since, committed, previous, failed, ...jobs, ...kept, ...revert };
 }
 
+/**
+ * Returns true if the site will know all that it had before the version that starts now. After the
+ * loss of its disk, only its version marks show that the bundle ran here. The agent's own objects
+ * come from `skerry-agent install`, and are never given back.
+ */
+export function canUndo(bundle: string, before: BundleState | null, hasVersionMarks: boolean): boolean {
+  return before === null ? !hasVersionMarks && bundle !== "agent" : before.canUndo === true;
+}
+
 export function isPrevious(revision: Pick<Revision, "digest" | "values" | "record">, state: BundleState): boolean {
   const { committed, previous } = state;
   if (previous !== null && isSameRevision(previous, revision)) return true;
@@ -140,9 +149,15 @@ export function giveUp(state: BundleState, reason: GiveUpReason, since: string):
   const failed = withFailure(before, reason);
   if (reason.needsPerson || reason.awaitedJob !== undefined || passed !== undefined)
     return { ...before, state: "stuck", since, failed };
-  if (committed === null) return { ...before, state: "failed", since, failed };
+  if (committed === null)
+    return { ...before, state: "failed", since, failed, ...(hasReplacedObjects(before) && { givesBack: true }) };
   const { awaitsHub: _hub, ...rest } = before;
   return { ...rest, running: committed, state: "reverting", since, failed, up: false };
+}
+
+/** Almost every bundle names a namespace that exists, which replaces no application. */
+function hasReplacedObjects(state: BundleState): boolean {
+  return state.canUndo === true && (state.takeovers ?? []).some(({ object }) => !object.startsWith("Namespace "));
 }
 
 function withFailure({ running, failed }: BundleState, reason: GiveUpReason): BundleState["failed"] {

@@ -12,6 +12,7 @@ import {
   type ObjectPath,
   withoutPaths,
 } from "./managed-fields.ts";
+import { siteKeyPaths } from "./site-keys.ts";
 
 /**
  * These fields never count as manual edits. The server or a controller fills them in under any
@@ -69,13 +70,13 @@ export interface ManualFields {
  * Returns the fields that somebody owns through kubectl, Helm or a GitOps tool, or from before the
  * first server-side apply. It leaves out:
  * - `kubectl rollout restart` and subresources, which do not change the content of a manifest;
- * - the `ignored` fields;
+ * - the `ignored` fields, and the keys that the site had before the takeover;
  * - all fields except metadata in an entry for another API version, because they may have other
  *   names in this version.
  */
 export function manuallyOwnedFields(object: KubeObject, ignored: readonly ObjectPath[]): ManualFields[] {
-  const kept =
-    object.kind === "PersistentVolumeClaim" || isOfK3sChart(object) ? [...ignored, ...RELEASE_MARKS] : ignored;
+  const keepsMarks = object.kind === "PersistentVolumeClaim" || isOfK3sChart(object);
+  const kept = [...ignored, ...(keepsMarks ? RELEASE_MARKS : []), ...siteKeyPaths(object)];
   return managedFieldsEntries(object)
     .filter((entry) => isManualManager(entry, object.kind))
     .map((entry) => {

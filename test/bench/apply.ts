@@ -21,7 +21,7 @@ import type { SiteAccess } from "../k8s/sites.ts";
 import { until } from "../lab/demo/stage.ts";
 import { rendered } from "../shared/render/sample.ts";
 import { quiet } from "../support/quiet-log.ts";
-import { fingerprint } from "../support/secrets.ts";
+import { box, fingerprint } from "../support/secrets.ts";
 import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";
 import { manyObjects } from "./forty.ts";
 
@@ -167,6 +167,7 @@ async function pass({ kube, cache, live }: { kube: Kube; cache: ReturnType<typeo
     store: cache,
     live,
     fingerprint,
+    boxKey: box,
     journal: noJournal,
     recordJobs: () => {},
     recordOrigin: () => {},

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, it } from "vitest";
 import { connect } from "../../agent/kube/connect.ts";
 import type { Kube } from "../../agent/kube/kube.ts";
+import { FIRST_VERSION_SCRIPTS } from "../agent/reconcile/first-version.ts";
 import { GONE_KIND_SCRIPTS } from "../agent/reconcile/gone-kinds.ts";
 import { siteOn } from "../agent/reconcile/lab-site.ts";
 import { K3S_SCRIPTS } from "../agent/reconcile/next-to-k3s.ts";
@@ -47,6 +48,7 @@ describe("in order, on a real server", { timeout: 180_000 }, () => {
       ...GONE_KIND_SCRIPTS,
       ...K3S_SCRIPTS,
       ...UNDO_SCRIPTS,
+      ...FIRST_VERSION_SCRIPTS,
       ...ROOM_SCRIPTS,
       ...PAST_SCRIPTS,
       "a bundle brings the webhook that its own pods are asked about": ownWebhook,

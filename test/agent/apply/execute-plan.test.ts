@@ -7,7 +7,7 @@ import { type JsonObject, type KubeObject, refOf } from "../../../shared/kuberne
 import { ask } from "../../lab/demo/cluster.ts";
 import { IMAGE, object } from "../../shared/render/sample.ts";
 import { configMap } from "../../support/fleet.ts";
-import { fingerprint } from "../../support/secrets.ts";
+import { box, fingerprint } from "../../support/secrets.ts";
 import { bundleOf, planned } from "../plan/sample.ts";
 import { deployment, labSite } from "../reconcile/lab-site.ts";
 
@@ -23,6 +23,7 @@ async function executor() {
     kube,
     store,
     fingerprint,
+    boxKey: box,
     live: site.live(),
     journal: nothing,
     recordJobs: nothing,

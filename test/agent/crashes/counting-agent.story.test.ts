@@ -19,7 +19,7 @@ import type { Crash } from "../../lab/kube/crashes.ts";
 import { IMAGE } from "../../shared/render/sample.ts";
 import { JumpingClock } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";
-import { fingerprint } from "../../support/secrets.ts";
+import { box, fingerprint } from "../../support/secrets.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { waitFor } from "../../support/wait.ts";
 import { deployment, labSite } from "../reconcile/lab-site.ts";
@@ -58,7 +58,17 @@ async function countingAgent(forbidden?: string) {
         if (event.type === "synced" && options.labels !== "skerry.dev/bundle") opened.add(kind.kind);
       },
     });
-  const shared = { kube, store, clock, log: quiet, random: () => 0, fingerprint, counters: newCounters(), onChange };
+  const shared = {
+    kube,
+    store,
+    clock,
+    log: quiet,
+    random: () => 0,
+    fingerprint,
+    boxKey: box,
+    counters: newCounters(),
+    onChange,
+  };
   const file = crashFile(dirname(temporaryFile("crashes.json")), quiet);
   const crashCounter = new CrashCounter({ ...shared, file, isClockSynced: () => true });
   const live = new LiveState({ ...shared, onFailure: (failure) => finder.onFailure(failure) });

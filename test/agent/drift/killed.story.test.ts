@@ -30,7 +30,7 @@ it("an agent that is killed during an adoption, a takeover or a recreation reach
     await site.take(1, [till({}), SERVICE]);
     // For the next update: an object to adopt, one with a conflicting field, and one with an
     // immutable field.
-    const old = { ...placed(CONFIG, cluster.namespace), data: { gone: "x" } };
+    const old = { ...placed(CONFIG, cluster.namespace), data: { own: "x" } };
     await cluster.send("helm", "POST", path.slice(0, path.lastIndexOf("/")), old, "application/json");
     const moved = [{ op: "replace", path: "/spec/ports/0/port", value: 81 }];
     const service = { ...SERVICE, spec: { ...(SERVICE["spec"] as JsonObject), sessionAffinity: "None" } };
@@ -55,7 +55,7 @@ it("an agent that is killed during an adoption, a takeover or a recreation reach
     site.restart();
     await site.until(`committed after ${diedAt}`, () => site.state() === "committed 1.1.0");
     await site.until("at rest", async () => (await site.run())?.drifted === 0);
-    expect((await live(CONFIG))?.["data"], diedAt).toEqual(CONFIG["data"]);
+    expect((await live(CONFIG))?.["data"], diedAt).toEqual({ ...(CONFIG["data"] as object), own: "x" });
     expect(at((await live(SERVICE)) ?? {}, "spec", "ports"), diedAt).toMatchObject([{ port: 80 }, { port: 90 }]);
     expect(at((await live(DEPLOYMENT)) ?? {}, "spec", "selector", "matchLabels"), diedAt).toEqual({
       app: "till",

@@ -73,7 +73,7 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
   ) => {
     const last = "kubectl.kubernetes.io/last-applied-configuration";
     const old = {
-      ...map("old", { kept: "theirs", gone: "x" }),
+      ...map("old", { kept: "theirs", own: "stays" }),
       metadata: { name: "old", annotations: { [last]: "{}", gone: "x" } },
     };
     const path = pathTo(cluster, old).replace(/\/old$/, "");
@@ -82,13 +82,13 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
     await change(cluster, "kubectl-edit", old, { metadata: { labels: { gone: "x" } } });
     await site.take(1, [map("old", { kept: "ours" })]);
     const found = await live(cluster, old);
-    expect(found["data"]).toEqual({ kept: "ours", theirs: "stays" });
+    expect(found["data"]).toEqual({ kept: "ours", own: "stays", theirs: "stays" });
     expect([found.metadata["annotations"], found.metadata["labels"]]).toEqual([
-      undefined,
+      { "skerry.dev/site-keys": "own,theirs" },
       { "skerry.dev/bundle": "pos" },
     ]);
-    expect(managers(found)).toEqual(["operator", FIELD_MANAGER]);
-    expect([site.requests.apply, site.requests.reown]).toEqual([["old", "old"], ["old"]]);
+    expect(managers(found)).toEqual(["kubectl-client-side-apply", "operator", FIELD_MANAGER, "skerry-site-keys"]);
+    expect([site.requests.apply, site.requests.reown]).toEqual([["old", "old", "old"], ["old"]]);
     expect(await site.writesMeanwhile(async () => {})).toBe(0);
   },
   "a takeover keeps the replicas of an autoscaler, and an ignored field": async (site, cluster) => {
@@ -104,15 +104,18 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
     }
   },
   "a GitOps tool that still applies an object is reported": async (site, cluster) => {
-    const old = placed(map("old", { kept: "1", gone: "x" }), cluster.namespace);
+    const old = placed(
+      { ...map("old", { kept: "1" }), metadata: { name: "old", labels: { gone: "x" } } },
+      cluster.namespace,
+    );
     await change(cluster, "kustomize-controller", old, old, APPLY);
     await site.take(1, [map("old", { kept: "1" })]);
-    expect((await live(cluster, old))["data"]).toEqual({ kept: "1" });
+    expect((await live(cluster, old)).metadata["labels"]).not.toHaveProperty("gone");
     site.events();
     await change(cluster, "kustomize-controller", old, old, APPLY);
     const reported: string[] = [];
     await site.until("reported", () => reported.push(...site.events("old")) > 0);
-    expect(reported).toEqual([expect.stringContaining(".data.gone added by kustomize-controller")]);
+    expect(reported).toEqual([expect.stringContaining(".metadata.labels.gone added by kustomize-controller")]);
   },
   "a Service of Helm with another port is adopted after the server refuses the apply": async (site, cluster) => {
     const old: KubeObject = { ...SERVICE, spec: { selector: { app: "till" }, ports: [{ name: "http", port: 81 }] } };
@@ -165,6 +168,7 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
     const one = map("one", { a: "1" });
     await site.take(1, [one], { drift: { mode: "ignore" } });
     site.events();
+    site.requests.get.length = 0;
     const writes = await site.writesMeanwhile(() => change(cluster, "kubectl-edit", one, { data: { a: "9" } }));
     expect([writes, (await site.run())?.drifted, site.events(), site.requests.get]).toEqual([0, 0, [], []]);
   },

@@ -100,7 +100,7 @@ export const RESTARTS: Readonly<Record<string, Script>> = {
     const other = { envFrom: [{ configMapRef: { name: "other" } }] };
     const old = [
       map("config", { a: "1" }),
-      map("other", { a: "1", gone: "x" }),
+      map("other", { a: "0" }),
       reader("same", ALL_OF_CONFIG, {}, ""),
       reader("differs", other, {}, ""),
     ];

@@ -103,7 +103,9 @@ it("an object is kept and reported if other bundles have left no room to save it
 
 it("an object gets its values and managers back, although the agent is killed after each kind of write", async () => {
   const site = await labSite(undefined, OPTIONS);
-  const before = await createAs(site, "kubectl-create", { ...map(NAMESPACE, "theirs"), data: { v: "0", more: "0" } });
+  const metadata = { name: "theirs", namespace: NAMESPACE, labels: { team: "old" } };
+  const theirs = { ...map(NAMESPACE, "theirs"), metadata, data: { v: "0", more: "0" } };
+  const before = await createAs(site, "kubectl-create", theirs);
   await reach(site, "committed", 1, [CONF]);
   const written = new Set<string>();
   for (const method of ["apply", "setManagedFields"] as const) {

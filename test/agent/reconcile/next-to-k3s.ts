@@ -289,7 +289,7 @@ export const K3S_SCRIPTS: Readonly<Record<string, (stage: Stage) => Promise<void
     await gone(site, refOf(before));
   },
 
-  "k3s: a rollback restores workloads that existed before, and only keeps a Secret": async (stage) => {
+  "k3s: a rollback restores the workloads and the Secret that existed before": async (stage) => {
     const { site, namespace } = stage;
     const workload = (name: string, env: JsonObject[], rest = {}) =>
       withPod(deployment(name, "ready", rest, namespace), { containers: [{ name: "till", image: IMAGE, env }] });
@@ -314,13 +314,12 @@ export const K3S_SCRIPTS: Readonly<Record<string, (stage: Stage) => Promise<void
     ];
     const taking = [workload("a", next), workload("b", next, { replicas: 2 }), withSelector(workload("c", next), "2")];
     await fail(stage, 2, [conf, ...taking, secret("new")], { recreate: [{ name: "c" }] });
-    await site.until("restored", () => site.cache.inventory("pos").length === 2);
+    await site.until("restored", () => site.cache.inventory("pos").length === 1);
     for (const object of before) expect((await read(site, object))["spec"]).toEqual(object["spec"]);
     await reach(site, "committed", 3, [conf, workload("a", env)]);
     await reach(site, "committed", 4, [conf]);
     await gone(site, refOf(workload("a", env)));
-    await untilSays(site, "login is kept: it existed before the bundle took it over");
-    expect((await read(site, secret("")))["data"]).toEqual({ v: btoa("new") });
+    expect((await read(site, secret("")))["data"]).toEqual({ v: btoa("old") });
   },
 
   "k3s: an update removes the fields that it drops, whoever else owns them": async ({ site, namespace }) => {

@@ -12,7 +12,11 @@ it("an object is not healthy while Flux still applies it, and that fails no upda
   };
   const waitingOn = async () => (await site.run())?.waitingOn;
   const message = expect.stringMatching(/^v1 ConfigMap shop\/till is still applied by kustomize-controller: suspend/);
-  await site.kube.apply(configMap("till"), { manager: "kustomize-controller", force: true, dryRun: false });
+  await site.kube.apply(configMap("till", { a: "theirs" }), {
+    manager: "kustomize-controller",
+    force: true,
+    dryRun: false,
+  });
   site.assign(1, [configMap("till", { a: "ours" })]);
   await site.until("committed", () => site.state() === "committed 1.0.0");
   await applyAs("kubectl");

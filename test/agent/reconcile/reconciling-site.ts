@@ -17,7 +17,7 @@ import { DIGEST } from "../../shared/render/sample.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { keys, NOW, signedBundle, signedRoot, signedSite, trustedRoot } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
-import { fingerprint, unsealing } from "../../support/secrets.ts";
+import { box, fingerprint, unsealing } from "../../support/secrets.ts";
 import { waitUntil } from "../../support/wait.ts";
 import { trustUnder } from "../hub-link/session-site.ts";
 
@@ -68,6 +68,7 @@ export function reconcilingSite<K extends Kube>(
       site: "s-1",
       unseal: unsealing,
       fingerprint,
+      boxKey: box,
       store,
       live,
       kube,

@@ -4,7 +4,7 @@ import { newTrialState } from "../../../agent/target/trial-state.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { NOW } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
-import { fingerprint, unsealing } from "../../support/secrets.ts";
+import { box, fingerprint, unsealing } from "../../support/secrets.ts";
 
 /** A test supplies only those methods of the hub's session and of the backup that the loop calls. */
 type Parts = Pick<ReconcileLoopDeps, "store" | "kube" | "live" | "clock" | "trust"> &
@@ -19,6 +19,7 @@ export function siteLoop(parts: Parts): ReconcileLoop {
     site: "s-1",
     unseal: unsealing,
     fingerprint,
+    boxKey: box,
     counters: newCounters(),
     log: quiet,
     random: () => 0,

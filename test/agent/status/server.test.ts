@@ -1,7 +1,8 @@
+import { once } from "node:events";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
-import { request } from "node:http";
+import { type IncomingMessage, request } from "node:http";
 import { dirname, join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { fetchStatus, requestPull, socketPath } from "../../../agent/status/client.ts";
 import { isLocalHost, serveStatus } from "../../../agent/status/server.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -66,6 +67,7 @@ async function servedSite() {
     });
   return {
     dataDir,
+    port: at.port,
     actions,
     ask,
     fill: () => {
@@ -99,6 +101,25 @@ describe("the site page over HTTP", () => {
       headers: { "content-type": "text/plain; version=0.0.4; charset=utf-8" },
       body: "skerry_agent_held 0\n",
     });
+  });
+
+  // Only Linux gives a machine more than one loopback address.
+  it.runIf(process.platform === "linux")("in a Pod, takes a form only through a forwarded port", async () => {
+    const { port, ask, token, actions } = await servedSite();
+    vi.stubEnv("KUBERNETES_SERVICE_HOST", "kubernetes.test");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const form = `token=${await token()}`;
+    const otherPod = {
+      port,
+      host: "127.0.0.1",
+      localAddress: "127.0.0.2",
+      method: "POST",
+      path: "/hold",
+      agent: false,
+    };
+    const [answer] = (await once(request(otherPod).end(form), "response")) as [IncomingMessage];
+    expect([answer.resume().statusCode, actions]).toEqual([403, []]);
+    expect((await ask("POST", "/hold", {}, form)).status).toBe(303);
   });
 
   it("holds and releases updates by its own form", async () => {
