@@ -108,6 +108,7 @@ const SITE: Sections = {
   "Add, change and remove sites:": [
     ["accept", "accept the machines that ask to join", siteRecords],
     ["label", "change the labels of sites", async () => (await import("./commands/site/label.ts")).siteLabelCommand],
+    ["set", "change the values of sites", async () => (await import("./commands/site/set.ts")).siteSetCommand],
     ["replace", "move a site to a new machine", siteRecords],
     ["retire", "close a site", siteRecords],
   ],

@@ -159,6 +159,7 @@ images:
 
 # Show and compare versions, sites and roots.
 inspect:
+  - declared-versions.ts
   - diff-bundles.ts
   - dry-run-results.ts
   - ends-soon.ts
@@ -242,6 +243,7 @@ records:
   - named-sites.ts
   - next-run.ts
   - relabel.ts
+  - set-values.ts
 
 # Change, build, sign, commit and push in one command. Its folders choose the version, collect
 # signatures, and check the change.
@@ -288,6 +290,7 @@ secrets:
   - read-input.ts
   - read-values-file.ts
   - reader-key.ts
+  - scopes.ts
   - seal-records.ts
   - sealer.ts
   - set-entry.ts

@@ -2,10 +2,9 @@
 
 import { join } from "node:path";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { NETWORK_BUNDLE } from "../../shared/documents/network-settings.ts";
-import { DETAILS_KEY, withDescription } from "../../shared/documents/site-details.ts";
+import { withDescription } from "../../shared/documents/site-details.ts";
 import { SITE_NAMESPACE, type SiteRecord } from "../../shared/documents/site-record.ts";
-import { SECRETS_KEY, secretsOf, withSecrets } from "../../shared/documents/site-secrets.ts";
+import { secretsOf, withSecrets } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
@@ -15,6 +14,7 @@ import { draftOf } from "../join/site-drafts.ts";
 import { fleetFolder } from "../private-folder.ts";
 import { nameSites, publishRecords, type RecordChange, readSites } from "../records/change-records.ts";
 import { labelEffects } from "../records/label-effects.ts";
+import { RESERVED_VALUES } from "../records/set-values.ts";
 import { valueCheck } from "../release/checks/refused-values.ts";
 import { readValuesFile, siteRule } from "../secrets/read-values-file.ts";
 import { ownKeys, readerOf } from "../secrets/reader-key.ts";
@@ -30,8 +30,6 @@ import { objectsOfRecords } from "./site-moves.ts";
 
 /** The other keys say who a site is and what it accepts, so only a key holder may change them. */
 const EDITABLE: ReadonlySet<string> = new Set(["labels", "values", "bundles", "displayName", "address"]);
-/** A record keeps these among its values. */
-const RESERVED_VALUES = [SECRETS_KEY, NETWORK_BUNDLE, DETAILS_KEY];
 
 interface Edit extends RecordState {
   before: SiteRecord;

@@ -9,20 +9,19 @@ import { webAddressOf } from "../../shared/documents/root.ts";
 import { dnsLabel, duration, durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import { type OutputOption, wantsData } from "../../shared/output/option.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import type { CliContext } from "../context.ts";
 import { openRepository } from "../git/repository.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { listWarnings, refuseMisspelledBundles } from "../join/check-list.ts";
-import { createJoinFiles, type JoinBatch, type PlannedBatch } from "../join/join-files.ts";
+import { createJoinFiles, type JoinBatch, type PlannedBatch, readFleetList } from "../join/join-files.ts";
 import { hubForJoins, upgradeProblem } from "../join/root-for-joins.ts";
-import { readSiteList } from "../join/site-list.ts";
-import { requireAcceptedValues } from "../release/checks/refused-values.ts";
+import { lackingColumns, requireAcceptedValues } from "../release/checks/refused-values.ts";
 import { readNewestRoots } from "../sign/lost-documents.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readText } from "../sign/signed-files.ts";
-import { readFleetLabels } from "../sign/write-site-records.ts";
 import { type PersonOptions, withHubOptions, withPersonOptions } from "./options.ts";
 
 interface CreateOptions extends PersonOptions, NetworkOptions {
@@ -34,6 +33,7 @@ interface CreateOptions extends PersonOptions, NetworkOptions {
 
 /** By default, agents download from the hub's mirror of the fleet repository. */
 const DEFAULT_AGENT = { sources: [{ mirror: "hub" }] };
+const NAMED_SITES = 5;
 const MOST_MACHINES = 10_000;
 /** Only a person at the machine can set up a node, so this must be known before the visit. */
 const PROXY_AND_IMAGES = [
@@ -74,14 +74,15 @@ export function joinCommand(context: CliContext): Command {
     const batch = await createJoinFiles(repository.folder, planned);
     const registered = await hub.createJoinBatch(registration(batch, options.who));
     context.printNotes("column", batch.notes);
-    context.printNotes("warning", listWarnings(batch.sites, published, options.each !== true));
+    context.printNotes("warning", listWarnings(batch.sites, published, !planned.each));
+    context.printNotes("warning", await lackingWarnings(repository.folder, batch));
     if (wantsData(options.output)) return context.printData({ ...registered, path: batch.path });
-    const files = options.each ? "one join file for each site" : "one join file for all sites";
+    const files = planned.each ? "one join file for each site" : "one join file for all sites";
     context.print(
       isOne
         ? `${batch.path}${name}.yaml: for the site ${name}, which may run all bundles; until ${registered.until}`
         : `${batch.path}: ${files}, until ${registered.until}; sites: ${batch.sites.length}`,
-      `on ${isOne ? "its" : "each"} machine, run \`${SUDO} skerry-agent install --join ${options.each && !isOne ? "SITE" : name}.yaml\``,
+      `on ${isOne ? "its" : "each"} machine, run \`${SUDO} skerry-agent install --join ${planned.each && !isOne ? "SITE" : name}.yaml\``,
       "keep the folder joins/, which Git ignores: it has secrets, and `skerry site accept` needs them",
     );
     if ((planned.network?.proxy ?? NONE) !== NONE) context.print(...PROXY_AND_IMAGES);
@@ -140,7 +141,7 @@ async function planBatch(
   const agent = options.agent === undefined ? {} : await readAgentSettings(context, options.agent);
   const { from = name } = options;
   const csv = options.from === undefined ? `site,bundles\n${name},*\n` : await readText(context.path(from));
-  const sites = readSiteList(csv, from, await readFleetLabels(repository));
+  const sites = await readFleetList(repository, csv, from);
   refuseMisspelledBundles(sites, root, from);
   await requireAcceptedValues(
     repository,
@@ -150,7 +151,8 @@ async function planBatch(
   return {
     csv,
     from,
-    each: options.each === true,
+    // Without a serial number or a hostname, only its own join file identifies a machine.
+    each: options.each === true || sites.every(({ serial, hostname }) => !serial && !hostname),
     fleet: root.fleet,
     batch: name,
     root: { digest },
@@ -159,6 +161,17 @@ async function planBatch(
     agent: { ...DEFAULT_AGENT, ...agent },
     ...(Object.keys(network).length > 0 && { network }),
   };
+}
+
+/** This is only a warning, because `site accept` lets such a machine wait. */
+async function lackingWarnings(repository: string, { name, sites }: JoinBatch): Promise<string[]> {
+  const lacks = await lackingColumns(repository);
+  const groups = Map.groupBy(sites, (row) => lacks({ ...row, id: row.site }).join(", "));
+  groups.delete("");
+  return [...groups].map(([columns, rows]) => {
+    const ids = rows.map(({ site }) => site);
+    return `to accept ${listFirst(ids, NAMED_SITES)} as new, add ${columns} to joins/${name}.csv`;
+  });
 }
 
 /** Returns the settings as they are written, so that each agent still applies its own defaults. */

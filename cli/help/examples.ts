@@ -125,6 +125,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "secret unset": ["skerry secret unset pos API_TOKEN"],
   "site accept": ["skerry site accept --batch spring --key ~/.ssh/id_ed25519"],
   "site hold": ['skerry site hold s-0017 --reason "stock-taking until Friday"'],
+  "site set": ["skerry site set s-0017 pos/PUMPS=6", "skerry site set --selector region=south pos/VAT=7.5 pos/PUMPS-"],
   "site label": [
     "skerry site label s-0017 region=east ring-",
     "skerry site label --selector region=south region=east",

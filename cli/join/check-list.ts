@@ -48,7 +48,7 @@ export function listWarnings(sites: readonly Row[], published: readonly string[]
   );
   return [
     ...misspelled,
-    `no machine can be accepted as ${names}: add a serial or a hostname to the list in joins/, or create a batch with --each`,
+    `no machine can be accepted as ${names}: add a serial or a hostname to the list in joins/, or create another batch with --each`,
   ];
 }
 

@@ -7,6 +7,7 @@ import { decodeText } from "../../shared/files/decode-text.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { yamlText } from "../build/yaml-text.ts";
+import { readDeclaredVariables } from "../inspect/declared-versions.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readBytesOrNull, readText, readTextOrEmpty, writeWhole } from "../sign/signed-files.ts";
 import { readFleetLabels, readSiteRecord } from "../sign/write-site-records.ts";
@@ -48,7 +49,7 @@ export async function createJoinFiles(repository: string, batch: PlannedBatch): 
   const name = common.batch;
   const list = listPath(name);
   const fleetLabels = await readFleetLabels(repository);
-  const sites = readSiteList(csv, from, fleetLabels);
+  const sites = readSiteList(csv, from, fleetLabels, await readDeclaredVariables(repository));
   for (const row of sites) {
     // A machine that replaces another one needs the rights for everything that its site runs.
     const record = await readSiteRecord(join(repository, "sites", `${row.site}.json`));
@@ -91,7 +92,11 @@ export async function readJoinBatch(repository: string, name: string): Promise<J
     const kept = await readBytesOrNull(join(repository, labelsPath(name)));
     const labels = kept === null ? await readFleetLabels(repository) : new Set(String(kept).match(/\S+/g));
     const old = kept === null ? await readAsBefore(repository, text, list, labels, files) : null;
-    const read = old ?? { sites: readSiteList(text, list, labels), notes: renamedColumns(text, list, labels) };
+    const variables = await readDeclaredVariables(repository);
+    const read = old ?? {
+      sites: readSiteList(text, list, labels, variables),
+      notes: renamedColumns(text, list, labels),
+    };
     return { name, files, path, ...read };
   }
   throw new AppError("not-found", `this checkout has no batch ${name}`, {
@@ -128,6 +133,11 @@ async function readAsBefore(
     if (error instanceof AppError) return null;
     throw error;
   }
+}
+
+/** Reads a list that a person names, with the labels and variables that the fleet has now. */
+export async function readFleetList(repository: string, text: string, file: string): Promise<ListedSite[]> {
+  return readSiteList(text, file, await readFleetLabels(repository), await readDeclaredVariables(repository));
 }
 
 /** Returns the names of the batches in this checkout. */

@@ -40,7 +40,8 @@ export function countRequired(header: readonly string[]): number {
  */
 export function columnOf(title: string, header: readonly string[], fleetLabels: ReadonlySet<string>): Column | string {
   if (/^value:/i.test(title)) {
-    const [, bundle = "", name = ""] = /: ?(.*)\/(.*)/.exec(title) ?? [];
+    const [, written = "", name = ""] = /: ?(.*)\/(.*)/.exec(title) ?? [];
+    const bundle = written.toLowerCase();
     if (dnsLabel.safeParse(bundle).success && variableName.safeParse(name).success) return { variable: [bundle, name] };
     return `the column ${title} must name a bundle and a variable, as in value:pos/STORE`;
   }

@@ -5,9 +5,10 @@ import { type SiteRecord, siteRecord } from "../../shared/documents/site-record.
 import { parseJsonPointer, validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { combineErrors } from "../build/error-list.ts";
+import type { DeclaredVariables } from "../inspect/declared-versions.ts";
 import { type Column, columnsOf, countRequired, describeColumn, type Field, labelValueOf } from "./list-columns.ts";
 import { isFormula, readSheet, type SheetRow } from "./spreadsheet.ts";
-import { parseValueCell, withSiteValues } from "./value-cells.ts";
+import { cellProblem, parseValueCell, SHORTENED_NUMBER, withSiteValues } from "./value-cells.ts";
 
 /** Holds one row of the operator's list of sites. */
 export interface ListedSite {
@@ -28,8 +29,6 @@ export interface ListedSite {
  */
 const PLACEHOLDER_SERIAL =
   /^(?:to be filled by o\.?e\.?m\.?|default string|system serial number|not specified|not applicable|none|n\/a|unknown|invalid|oem|0+|1234567890?|123456789|x+|\.+|-+)$/i;
-/** Matches long numbers as a spreadsheet saves them if their cells are not formatted as text. */
-const SHORTENED_NUMBER = /^\d+(?:[.,]\d+)?e\+\d+$/i;
 
 const listedSite = z.strictObject({
   site: siteId,
@@ -55,10 +54,16 @@ interface Row {
 
 /**
  * Reads a CSV file as spreadsheets save it. A column with the name of one of `fleetLabels` stays
- * that label. Throws all errors at once, each with its line.
+ * that label. `variables` gives the types of the values. Throws all errors at once, each with its
+ * line.
  */
-export function readSiteList(text: string, file: string, fleetLabels: ReadonlySet<string> = new Set()): ListedSite[] {
-  return readRows(text, file, fleetLabels, ["site", "bundles"]).sites;
+export function readSiteList(
+  text: string,
+  file: string,
+  fleetLabels: ReadonlySet<string> = new Set(),
+  variables: DeclaredVariables = new Map(),
+): ListedSite[] {
+  return readRows(text, file, fleetLabels, ["site", "bundles"], variables).sites;
 }
 
 /** Returns one sentence for each column that is read under another name. */
@@ -116,6 +121,7 @@ function readRows(
   file: string,
   fleetLabels: ReadonlySet<string>,
   required: readonly Field[],
+  variables?: DeclaredVariables,
 ): { sites: ListedSite[]; columns: (Column & { title: string })[] } {
   const { header, columns: read, body } = readTable(text, file, fleetLabels);
   const columns = checkHeader(read, `${file}:${header.line}`, required);
@@ -125,7 +131,8 @@ function readRows(
   for (const { cells, line } of body) {
     const where = `${file}:${line}`;
     const problems = cellProblems(cells, header.cells);
-    const site = rowOf(cells, columns);
+    if (problems.length === 0 && variables !== undefined) problems.push(...valueProblems(cells, columns, variables));
+    const site = rowOf(cells, columns, variables);
     const parsed = schema.safeParse(site, { reportInput: true });
     if (problems.length > 0) errors.push(...problems.map((problem) => new AppError("malformed", problem, { where })));
     else if (parsed.success) rows.push({ site, line });
@@ -173,16 +180,28 @@ function cellProblems(cells: readonly string[], header: readonly string[]): stri
   );
 }
 
-function rowOf(cells: readonly string[], columns: readonly Column[]): ListedSite {
+function valueProblems(cells: readonly string[], columns: readonly Column[], variables: DeclaredVariables): string[] {
+  return columns.flatMap(({ variable }, index) => {
+    const cell = cells[index] ?? "";
+    if (variable === undefined || cell === "") return [];
+    const name = variable.join("/");
+    const problem = cellProblem(cell, variables.get(name));
+    return problem === null ? [] : `value:${name} "${cell}" ${problem}`;
+  });
+}
+
+function rowOf(cells: readonly string[], columns: readonly Column[], variables?: DeclaredVariables): ListedSite {
   const fields: Partial<Record<Field, string>> = {};
   const labels: [string, string][] = [];
   let values: ListedSite["values"];
   for (const [index, { field, label, variable }] of columns.entries()) {
     const cell = cells[index] ?? "";
     if (cell === "") continue;
-    if (variable !== undefined)
-      values = withSiteValues(values ?? {}, { [variable[0]]: { [variable[1]]: parseValueCell(cell) } });
-    else if (label !== undefined) labels.push([label, labelValueOf(label, cell)]);
+    if (variable !== undefined) {
+      const [bundle, name] = variable;
+      const value = parseValueCell(cell, variables?.get(`${bundle}/${name}`));
+      values = withSiteValues(values ?? {}, { [bundle]: { [name]: value } });
+    } else if (label !== undefined) labels.push([label, labelValueOf(label, cell)]);
     else if (field !== undefined) fields[field] = cell;
   }
   const { site = "", bundles = "", groups = "", ...optional } = fields;

@@ -20,7 +20,8 @@ import { changesByBundle } from "./seal-records.ts";
 import { VALUES_FOLDER, VALUES_PATH, type ValuesFile } from "./values-file.ts";
 
 export function nextDocument(file: ValuesFile): SignedDocument {
-  return { body: Buffer.from(canonicalJson(file)), signatures: new Map() };
+  const { scopes: _, ...stored } = file;
+  return { body: Buffer.from(canonicalJson(stored)), signatures: new Map() };
 }
 
 /**
@@ -81,21 +82,23 @@ export async function publishValues(
 export async function printNextRuns(
   { context, checkout }: SigningContext,
   changes: readonly RecordChange[],
+  byBundle: ReadonlyMap<string, readonly RecordChange[]> = changesByBundle(changes),
+  what = "secret values",
 ): Promise<void> {
   const runs = changes.length > 0 && (await askHub(context, async (hub) => (await hub.rollouts({ last: 1 })).runs));
-  for (const [bundle, changed] of changesByBundle(changes)) {
+  for (const [bundle, changed] of byBundle) {
     const rollouts = await withoutUnreadable(context, bundle, () => rolloutsOf(checkout, bundle));
     for (const { name, deployed, sites } of await withoutPartialRemovals(checkout, rollouts)) {
       const selected = changed.filter((change) => matchesLabels(sites, change.next.labels));
       if (deployed === null || selected.length === 0) continue;
       const run = runs === false ? undefined : runs.find(({ rollout }) => rollout === name);
-      const news = `${bundle} gets other secret values at ${nameSites(selected)}`;
+      const news = `${bundle} gets other ${what} at ${nameSites(selected)}`;
       if (run !== undefined && isUnderWay(run)) {
         const ids = selected.map((change) => change.next.id);
         context.print(`${news}. ${deliveryByRun(run, ids)}`);
         continue;
       }
-      const next = `\`skerry rollout start ${name} --records-only --reason "new secret values"\``;
+      const next = `\`skerry rollout start ${name} --records-only --reason "new ${what}"\``;
       const unless = runs === false ? ". If a run is under way, it delivers them by itself, beginning now" : "";
       context.print(`${news} with its next release, or with ${next}${unless}`);
     }

@@ -16,6 +16,7 @@ import { findBlobs } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
 import { CHECKOUT_AND_MAIN, howToRestore, newerInHistory } from "../sign/newer-in-history.ts";
 import type { RootChain } from "../sign/root-chain.ts";
+import { readScopes } from "./scopes.ts";
 import { VALUES_NAMESPACE, VALUES_PATH, type ValuesFile, valuesFile } from "./values-file.ts";
 
 export const SIGN_COMMAND = "skerry secret sign";
@@ -87,7 +88,13 @@ export async function readPartlySigned(
   };
   const kind = { prefix: where, branches: [branches], verify };
   const newer = (await newerInHistory(folder, newest, kind, new Map([[where, file.number]]), "all")).get(where);
-  if (newer === undefined) return { file, document };
+  if (newer === undefined) {
+    const bundles = file.entries.map(({ bundle }) => bundle);
+    return {
+      file: { ...file, scopes: bundles.length === 0 ? new Map() : await readScopes(folder, bundles) },
+      document,
+    };
+  }
   // An older file has valid signatures too, but would bring back a leaked value or a former reader.
   const message = `the file is missing or too old: commit ${newer.commit.slice(0, 8)} has a newer one`;
   throw new AppError("rollback", message, { where, fix: howToRestore(newer) });

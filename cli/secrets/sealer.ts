@@ -11,7 +11,7 @@ import { type Entry, entriesFor, type SelectedSite, selects, VALUES_PATH, type V
 /** This leaves space for what a record has in addition to its draft, such as group keys. */
 const RECORD_MAX_BYTES = SITE_MAX_BYTES - 2048;
 
-type SealedSite = SelectedSite & Pick<SiteRecord, "box"> & { values?: SiteRecord["values"] | undefined };
+type SealedSite = SelectedSite & Pick<SiteRecord, "box">;
 
 /** Gives sites the values that a verified file has for them. */
 export class Sealer {

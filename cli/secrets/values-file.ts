@@ -7,6 +7,7 @@ import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { isNetworkSetting } from "../../shared/documents/network-settings.ts";
 import {
   dnsLabel,
+  type LabelSelector,
   labelSelector,
   matchesAnyPattern,
   positiveInteger,
@@ -16,6 +17,7 @@ import {
   variableName,
 } from "../../shared/documents/schema-types.ts";
 import { boxKeyLine, type SiteRecord } from "../../shared/documents/site-record.ts";
+import { sealedValuesOf } from "../../shared/documents/site-secrets.ts";
 import { listFirst } from "../../shared/list-first.ts";
 
 export const VALUES_FOLDER = "sealed";
@@ -61,10 +63,16 @@ export const valuesFile = z.strictObject({
   entries: z.array(entry),
 });
 
-export type ValuesFile = z.infer<typeof valuesFile>;
+/** Has the selectors of each bundle's scope. A bundle without a bundle.yaml or version has none. */
+export type Scopes = ReadonlyMap<string, readonly LabelSelector[]>;
+
+/** `scopes` is not stored. The file that is current has it, and those of the history do not. */
+export type ValuesFile = z.infer<typeof valuesFile> & { scopes?: Scopes };
 export type Entry = z.infer<typeof entry>;
 export type Variable = Pick<Entry, "bundle" | "name">;
-export type SelectedSite = Pick<SiteRecord, "id" | "labels" | "bundles">;
+export type SelectedSite = Pick<SiteRecord, "id" | "labels" | "bundles"> & {
+  values?: SiteRecord["values"] | undefined;
+};
 
 export function isOf({ bundle, name }: Variable, other: Variable): boolean {
   return bundle === other.bundle && name === other.name;
@@ -75,10 +83,23 @@ export function selects(entry: Entry, { id, labels, bundles }: SelectedSite): bo
   return entry.kind === "list" ? entry.sites.includes(id) : matchesLabels(entry.selector, labels);
 }
 
-/** Returns one entry for each variable that has a value at this site. */
-export function entriesFor({ entries }: ValuesFile, site: SelectedSite): Entry[] {
-  const selected = entries.filter((each) => selects(each, site));
-  return [...new Map(selected.map((each) => [variableOf(each), each])).values()];
+/**
+ * Returns one entry for each variable that has a value at this site. A site outside the bundle's
+ * scope gets no value. It keeps one that it already has, because it may still run the bundle.
+ */
+export function entriesFor(file: ValuesFile, site: SelectedSite): Entry[] {
+  const selected = file.entries.filter((each) => selects(each, site));
+  const newest = [...new Map(selected.map((each) => [variableOf(each), each])).values()];
+  return newest.filter((each) => isInScopeOf(file, each, site) || hasEntry(site, each));
+}
+
+export function isInScopeOf({ scopes }: ValuesFile, { bundle, name }: Variable, { labels }: SelectedSite): boolean {
+  if (scopes === undefined || isNetworkSetting(bundle, name)) return true;
+  return scopes.get(bundle)?.some((selector) => matchesLabels(selector, labels)) === true;
+}
+
+function hasEntry({ values = {} }: SelectedSite, { bundle, name, id }: Entry): boolean {
+  return sealedValuesOf({ values }, bundle)[name]?.entry === id;
 }
 
 /** Removes what the new entry replaces, so that no later change of labels brings it back. */

@@ -22,7 +22,8 @@ import {
 import { printCommit } from "../../checkout/print-commit.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
-import { type ListedSite, readSiteList } from "../../join/site-list.ts";
+import { readFleetList } from "../../join/join-files.ts";
+import type { ListedSite } from "../../join/site-list.ts";
 import { withSiteValues } from "../../join/value-cells.ts";
 import { lockSources } from "../../lock/update-lock.ts";
 import {
@@ -38,7 +39,6 @@ import { openBundle } from "../../release/plan-release.ts";
 import { withCurrentValues } from "../../secrets/seal-records.ts";
 import { readRootChain } from "../../sign/root-chain.ts";
 import { readText } from "../../sign/signed-files.ts";
-import { readFleetLabels } from "../../sign/write-site-records.ts";
 import { withCommitOptions } from "../release.ts";
 
 interface AddOptions extends CommitOptions {
@@ -67,7 +67,7 @@ export function bundleAddCommand(context: CliContext): Command {
     const list =
       from === undefined
         ? null
-        : readSiteList(await readText(context.path(from)), from, await readFleetLabels(checkout.repository.folder));
+        : await readFleetList(checkout.repository.folder, await readText(context.path(from)), from);
     const errors = new ErrorList();
     const bundles: AddedBundle[] = [];
     let root = roots.newest.document;

@@ -18,6 +18,7 @@ import { type OpenEntry, randomValue } from "../../secrets/entry-content.ts";
 import { parseValue, parseValueList, requireUsable } from "../../secrets/read-input.ts";
 import { readValuesFile, siteRule } from "../../secrets/read-values-file.ts";
 import { ownName, readOrCreateKey, requireReaderKeys } from "../../secrets/reader-key.ts";
+import { readScopes } from "../../secrets/scopes.ts";
 import { changedRecords, sealerOf } from "../../secrets/seal-records.ts";
 import { Sealer } from "../../secrets/sealer.ts";
 import { setEntry } from "../../secrets/set-entry.ts";
@@ -25,6 +26,7 @@ import {
   describeEntry,
   type Entry,
   entriesFor,
+  isInScopeOf,
   isOf,
   NAMED_SITES,
   type SelectedSite,
@@ -177,7 +179,12 @@ async function setValues(
   const readers = created === null ? before.readers : { [await ownName(folder)]: created.recipient };
   const opened = await new Sealer(before, () => Promise.resolve(keys)).openReadable(before.entries);
   const records = sites.map(({ record }) => record);
-  const start = { ...before, number: before.number + 1, readers };
+  const bundles = entries.map(({ bundle }) => bundle);
+  // The first release of a bundle without a bundle.yaml gives it all sites as its scope.
+  const ofNewBundles = bundles.map((bundle) => [bundle, [{}]] as const);
+  const scopes = new Map([...ofNewBundles, ...(before.scopes ?? []), ...(await readScopes(folder, bundles))]);
+  const start = { ...before, number: before.number + 1, readers, scopes };
+  noteSitesOutOfScope(context, start, entries, sites);
   let file: ValuesFile = start;
   const changed: Entry[] = [];
   for (const { entry, content } of added) {
@@ -188,14 +195,14 @@ async function setValues(
     if (next !== file) changed.push(entry);
     file = next;
   }
-  if (file === start) file = before;
+  if (file === start) file = { ...before, scopes };
   else warnOfPartners(context, opened, changed, added);
   const changes = await changedRecords(
     new Sealer(file, () => Promise.resolve(keys)),
     context.progress.over("sealing", sites),
   );
   // An interrupted call may have left records to publish, even if the file is unchanged.
-  if (file === before && changes.length === 0) return;
+  if (changed.length === 0 && changes.length === 0) return;
   const named = changed.length > 0 ? changed : entries;
   await publishValues(
     signing,
@@ -405,6 +412,20 @@ function requireSites(context: CliContext, entry: Entry, all: readonly SignedSit
     context.printNotes("left out", [
       `${others.join(", ")}: they get their values once a record lets them run ${entry.bundle}`,
     ]);
+  }
+}
+
+function noteSitesOutOfScope(
+  context: CliContext,
+  file: ValuesFile,
+  entries: readonly Entry[],
+  all: readonly SignedSite[],
+): void {
+  for (const [bundle, own] of Map.groupBy(entries, (entry) => entry.bundle)) {
+    const outside = all.filter(({ record }) =>
+      own.some((entry) => selects(entry, record) && !isInScopeOf(file, entry, record)),
+    );
+    if (outside.length > 0) context.printNotes("left out", [`${nameSites(outside)}: not in the scope of ${bundle}`]);
   }
 }
 

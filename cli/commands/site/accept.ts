@@ -14,9 +14,9 @@ import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { type AcceptPlan, describeMachine, exitCodeOf, mergePlans, planAccept } from "../../join/accept-plan.ts";
 import { type Candidates, candidateByWords, candidatesOfBatch } from "../../join/candidates.ts";
 import { formerKeys } from "../../join/former-keys.ts";
-import { listJoinBatches, readJoinBatch } from "../../join/join-files.ts";
+import { listJoinBatches, readFleetList, readJoinBatch } from "../../join/join-files.ts";
 import { draftFor, draftOf, reachedFloors, rowOf } from "../../join/site-drafts.ts";
-import { readSiteList } from "../../join/site-list.ts";
+import type { ListedSite } from "../../join/site-list.ts";
 import {
   type DraftChange,
   type DraftOptions,
@@ -26,12 +26,12 @@ import {
   requireNoDraftEdits,
 } from "../../records/change-records.ts";
 import { siteIdsInRepository } from "../../records/named-sites.ts";
-import { requireAcceptedValues } from "../../release/checks/refused-values.ts";
+import { lackingColumns, requireAcceptedValues } from "../../release/checks/refused-values.ts";
 import { type JoiningSecrets, joiningSecrets } from "../../secrets/joining-sites.ts";
 import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../../sign/group-keys.ts";
 import { type RootChain, readRootChain } from "../../sign/root-chain.ts";
 import { readText } from "../../sign/signed-files.ts";
-import { readFleetLabels, readSiteRecord } from "../../sign/write-site-records.ts";
+import { readSiteRecord } from "../../sign/write-site-records.ts";
 import { withPersonOptions } from "../options.ts";
 import { withCommitOptions } from "../release.ts";
 
@@ -160,7 +160,9 @@ async function acceptSites(
   const wanted = [...records.values()].filter(({ id }) => only.size === 0 || only.has(id));
   const replaced = await formerKeys(folder, replace ? wanted : []);
   const { newValues, ...secrets } = await joiningSecrets(context, folder, roots, records);
-  const planOptions = { newValues, records, only, replace, replaced, withSecrets: options.withSecrets === true };
+  const lacksAt = await lackingColumns(folder);
+  const lacks = (row: ListedSite): string[] => lacksAt({ ...row, id: row.site });
+  const planOptions = { newValues, lacks, records, only, replace, replaced, withSecrets: options.withSecrets === true };
   const plan = mergePlans(
     candidates.map((each) => planAccept(replace ? asRecorded(each, records) : each, planOptions)),
   );
@@ -209,8 +211,7 @@ async function findCandidates(
     if (ids.length !== 1)
       throw new AppError("usage", "--words are of one machine", { fix: "name its site before them" });
     const record = await readSiteRecord(join(folder, "sites", `${id}.json`));
-    const list =
-      from === undefined ? [] : readSiteList(await readText(path(from)), from, await readFleetLabels(folder));
+    const list = from === undefined ? [] : await readFleetList(folder, await readText(path(from)), from);
     const row = list.find(({ site }) => site === id) ?? (record === null ? undefined : rowOf(record));
     if (row !== undefined) return [candidateByWords(row, words, requests, chain)];
     throw new AppError("usage", `nothing says which bundles ${id} runs`, {

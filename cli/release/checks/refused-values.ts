@@ -1,21 +1,16 @@
 /** This file finds the values and labels that a site would refuse, with the site's own code. */
 import { join } from "node:path";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { type LabelSelector, matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
+import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import type { VariableDeclaration } from "../../../shared/documents/variable.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { listFolder } from "../../../shared/files/list-folder.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { resolveVariables } from "../../../shared/render/variable-values.ts";
-import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
 import { readYaml } from "../../../shared/yaml/read-yaml.ts";
-import { readBundleSource } from "../../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../../build/error-list.ts";
-import { readHistory } from "../../git/bundle-history.ts";
-import { openRepository, type Repository } from "../../git/repository.ts";
+import { readDeclaredVersions, type DeclaredVersion as Version } from "../../inspect/declared-versions.ts";
 import { readText } from "../../sign/signed-files.ts";
 import { readSiteRecords, type SiteDraft, siteDraft } from "../../sign/write-site-records.ts";
 import type { ReleasePlan } from "../plan-release.ts";
@@ -23,9 +18,6 @@ import type { ReleasePlan } from "../plan-release.ts";
 const NAMED_SITES = 10;
 
 type Site = Pick<SiteDraft, "id" | "labels" | "values" | "bundles" | "retired">;
-
-/** `sites` is the selector of the rollout that names the version. A bundle.yaml has none. */
-type Version = Pick<BundleManifest, "name" | "scope" | "variables"> & { sites?: LabelSelector };
 
 interface SiteChange {
   record?: Site | undefined;
@@ -53,7 +45,7 @@ export async function requireAcceptedValues(folder: string, changes: readonly Si
 
 /** Returns the check of `requireAcceptedValues`, for a caller that judges each site by itself. */
 export async function valueCheck(folder: string): Promise<(changes: readonly SiteChange[]) => void> {
-  const bundles = [...Map.groupBy(await readVersions(folder), ({ name }) => name).values()];
+  const bundles = [...Map.groupBy(await readDeclaredVersions(folder), ({ name }) => name).values()];
   const refusedByAll = (site: Site, former = site): Refusal[] =>
     bundles.flatMap((versions) => {
       const own = versions.filter((version) => reaches(version, site));
@@ -125,6 +117,21 @@ export async function lackingValueWarnings({ draft, built, before, outdated }: R
   return warnings;
 }
 
+/**
+ * Returns a function that names the columns of a list, such as `value:pos/PUMPS`, without which a
+ * new site would refuse the version of a rollout that selects it.
+ */
+export async function lackingColumns(folder: string): Promise<(site: Site) => string[]> {
+  const deployed = (await readDeclaredVersions(folder)).filter(({ sites }) => sites !== undefined);
+  const columnsFor = (version: Version, site: Site): string[] =>
+    Object.entries(version.variables ?? {})
+      .filter(([name, declaration]) => needsSiteValue(declaration) && !variablesSetAt(site, version).includes(name))
+      .map(([name, { label }]) => label ?? `value:${version.name}/${name}`);
+  return (site) => [
+    ...new Set(deployed.filter((version) => reaches(version, site)).flatMap((version) => columnsFor(version, site))),
+  ];
+}
+
 function needsSiteValue(declaration: VariableDeclaration | undefined): boolean {
   return declaration !== undefined && declaration.default === undefined && declaration.settable !== "hub";
 }
@@ -185,27 +192,4 @@ function asErrors(refusals: readonly Refusal[]): AppError[] {
         { fix },
       ),
   );
-}
-
-/** Files that cannot be read are left out. The commands that need them report their errors. */
-async function readVersions(folder: string): Promise<Version[]> {
-  const ignored = new ErrorList();
-  const versions: Version[] = [];
-  let repository: Promise<Repository> | undefined;
-  const ofRollout = async (file: string): Promise<void> => {
-    const { bundle, version, sites } = openRolloutFile(Buffer.from(await readText(join(folder, file))), file).spec;
-    repository ??= openRepository(folder);
-    const history = await readHistory(await repository, bundle);
-    const manifest = history.versions.find((each) => each.manifest.version === version)?.manifest;
-    if (manifest !== undefined && manifest.remove !== true) versions.push({ ...manifest, sites });
-  };
-  const ofSource = async (file: string): Promise<void> => {
-    const { name, policy } = readBundleSource(await readText(join(folder, file)), file);
-    if (policy.remove !== true) versions.push({ name, ...policy });
-  };
-  for (const name of await listFolder(join(folder, "rollouts")))
-    if (name.endsWith(".yaml")) await ignored.attempt(() => ofRollout(`rollouts/${name}`), undefined);
-  for (const name of await listFolder(join(folder, "bundles")))
-    await ignored.attempt(() => ofSource(`bundles/${name}/bundle.yaml`), undefined);
-  return versions;
 }

@@ -70,7 +70,7 @@ async function missingValueWarnings(folder: string, manifest: BundleManifest): P
     if (without.length === 0) return [];
     const sites = nameSites(without.map((record) => ({ record, published: record })));
     return [
-      `${name} has no value at ${sites}, so they refuse this version; run \`skerry secret set ${bundle} ${name}\``,
+      `${name} has no value at ${sites}, so they refuse this version; run \`skerry secret set ${bundle} ${name}\`, or \`skerry secret sign\` if you have widened the scope`,
     ];
   });
 }

@@ -79,6 +79,15 @@ test("a machine of the list becomes its site, with the key that it has sent", ()
   });
 });
 
+test("a new site whose row lacks a value waits, and holds up no other site", () => {
+  const lacks: AcceptOptions["lacks"] = (row) => (row.site === "s-2" ? ["value:pos/PUMPS"] : []);
+  const { accepted, waiting } = plan([asked(statement("s-1")), asked(statement("s-2"))], { lacks });
+  expect(accepted.map(([id]) => id)).toEqual(["s-1"]);
+  expect(waiting).toEqual([
+    expect.stringContaining("s-2 would refuse a bundle, because its row has no value:pos/PUMPS"),
+  ]);
+});
+
 test("a hub that exchanges a key is found out", () => {
   const request = asked(statement("s-1"));
   const forged = { ...asked(statement("s-1")).request, mac: request.request.mac as string };

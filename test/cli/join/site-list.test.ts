@@ -127,3 +127,35 @@ test("a million empty rows at the end are left out", () => {
   const csv = `site;region\r\ns-1;north\r\n${";\r\n".repeat(1_000_000)}`;
   expect([...readLabelList(csv, "sites.csv", new Set()).list]).toEqual([["s-1", { region: "north" }]]);
 });
+
+const VARIABLES = new Map([
+  ["pos/TILLS", { type: "integer" as const }],
+  ["pos/VAT", { type: "number" as const }],
+  ["pos/OPEN", { type: "boolean" as const }],
+  ["pos/CODE", {}],
+]);
+const readCell = (name: string, cell: string) =>
+  readSiteList(`site;bundles;value:pos/${name}\ns-1;pos;${cell}\n`, "stores.csv", new Set(), VARIABLES)[0]?.values;
+
+test.each([
+  ["TILLS", "12", 12],
+  ["VAT", "7.5", 7.5],
+  ["OPEN", "TRUE", true],
+  ["CODE", "24103", "24103"],
+  ["CODE", "true", "true"],
+  ["UNDECLARED", "7", 7],
+])("the cell of %s is read by the type of its variable: %s", (name, cell, value) => {
+  expect(readCell(name, cell)).toEqual({ pos: { [name]: value } });
+});
+
+test.each([
+  ["TILLS", "1,200", "must be an integer"],
+  ["TILLS", "1.200", "must be an integer"],
+  ["VAT", "7,5", "must be a number"],
+  ["VAT", "07. Mai", "must be a number"],
+  ["OPEN", "yes", "must be true or false"],
+  ["CODE", "1.23457E+15", "was shortened by a spreadsheet"],
+  ["UNDECLARED", "7,5", "may be a number or a text"],
+])("a cell of %s that a spreadsheet may have changed is refused: %s", (name, cell, reason) => {
+  expect(() => readCell(name, cell)).toThrow(`value:pos/${name} "${cell}" ${reason}`);
+});

@@ -1,0 +1,49 @@
+/** This file finds what the rollouts' versions and the bundle.yaml files declare about sites. */
+import { join } from "node:path";
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import type { LabelSelector } from "../../shared/documents/schema-types.ts";
+import type { VariableDeclaration } from "../../shared/documents/variable.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
+import { readBundleSource } from "../build/bundle-source.ts";
+import { ErrorList } from "../build/error-list.ts";
+import { readHistory } from "../git/bundle-history.ts";
+import { openRepository, type Repository } from "../git/repository.ts";
+import { readText } from "../sign/signed-files.ts";
+
+/** `sites` is the selector of the rollout that names the version. A bundle.yaml has none. */
+export type DeclaredVersion = Pick<BundleManifest, "name" | "scope" | "variables"> & { sites?: LabelSelector };
+
+/** The key is a name such as `pos/PUMPS`. */
+export type DeclaredVariables = ReadonlyMap<string, VariableDeclaration>;
+
+/** A bundle.yaml counts last, because people set values before they release their declaration. */
+export async function readDeclaredVariables(folder: string): Promise<DeclaredVariables> {
+  const entries = (await readDeclaredVersions(folder)).flatMap(({ name: bundle, variables = {} }) =>
+    Object.entries(variables).map(([name, declaration]) => [`${bundle}/${name}`, declaration] as const),
+  );
+  return new Map(entries);
+}
+
+/** Files that cannot be read are left out. The commands that need them report their errors. */
+export async function readDeclaredVersions(folder: string): Promise<DeclaredVersion[]> {
+  const ignored = new ErrorList();
+  const versions: DeclaredVersion[] = [];
+  let repository: Promise<Repository> | undefined;
+  const ofRollout = async (file: string): Promise<void> => {
+    const { bundle, version, sites } = openRolloutFile(Buffer.from(await readText(join(folder, file))), file).spec;
+    repository ??= openRepository(folder);
+    const history = await readHistory(await repository, bundle);
+    const manifest = history.versions.find((each) => each.manifest.version === version)?.manifest;
+    if (manifest !== undefined && manifest.remove !== true) versions.push({ ...manifest, sites });
+  };
+  const ofSource = async (file: string): Promise<void> => {
+    const { name, policy } = readBundleSource(await readText(join(folder, file)), file);
+    if (policy.remove !== true) versions.push({ name, ...policy });
+  };
+  for (const name of await listFolder(join(folder, "rollouts")))
+    if (name.endsWith(".yaml")) await ignored.attempt(() => ofRollout(`rollouts/${name}`), undefined);
+  for (const name of await listFolder(join(folder, "bundles")))
+    await ignored.attempt(() => ofSource(`bundles/${name}/bundle.yaml`), undefined);
+  return versions;
+}
