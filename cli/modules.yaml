@@ -348,6 +348,7 @@ commands:
   - root/root.ts
   - secret/secret.ts
   - site/label.ts
+  - site/set.ts
   - site/logs.ts
   - site/ls.ts
   - site/mark-known.ts

@@ -21,7 +21,7 @@ export interface ValueChange {
 /** A record keeps these among its values. */
 export const RESERVED_VALUES: readonly string[] = [SECRETS_KEY, NETWORK_BUNDLE, DETAILS_KEY];
 
-/** Reads `pos/PUMPS=6` or `pos/PUMPS-`. No error quotes an undeclared value, which may be secret. */
+/** Reads `pos/PUMPS=6` or `pos/PUMPS-`. An undeclared value may be secret, so no error has it. */
 export function parseValueChange(word: string, variables: DeclaredVariables): ValueChange {
   const [, bundle = "", name = "", text] = /^([^/=]+)\/([^=]+?)(?:=(.*)|-)$/s.exec(word) ?? [];
   if (

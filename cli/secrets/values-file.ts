@@ -93,9 +93,11 @@ export function entriesFor(file: ValuesFile, site: SelectedSite): Entry[] {
   return newest.filter((each) => isInScopeOf(file, each, site) || hasEntry(site, each));
 }
 
-export function isInScopeOf({ scopes }: ValuesFile, { bundle, name }: Variable, { labels }: SelectedSite): boolean {
+/** Until a bundle has a scope, only the sites whose records name it count, and `*` does not. */
+export function isInScopeOf({ scopes }: ValuesFile, { bundle, name }: Variable, site: SelectedSite): boolean {
   if (scopes === undefined || isNetworkSetting(bundle, name)) return true;
-  return scopes.get(bundle)?.some((selector) => matchesLabels(selector, labels)) === true;
+  const scope = scopes.get(bundle);
+  return scope === undefined ? site.bundles.includes(bundle) : scope.some((each) => matchesLabels(each, site.labels));
 }
 
 function hasEntry({ values = {} }: SelectedSite, { bundle, name, id }: Entry): boolean {

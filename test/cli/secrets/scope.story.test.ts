@@ -22,8 +22,9 @@ test("a secret is sealed only for sites in its bundle's scope, also when labels 
   await ada.ok([...SET, ...ADA], "second");
   expect(values()).toEqual(["second", null, null]);
 
-  fleet.git("rm", "-r", "--quiet", "bundles/pos");
-  fleet.commit("no bundle.yaml");
+  await ada.ok(["release", "pos", ...ADA]);
+  fleet.git("rm", "-r", "--quiet", "bundles/pos", "rollouts");
+  fleet.commit("only the published version has the scope");
   await ada.ok(["site", "label", "s-2", "ring=field", ...ADA]);
   expect(values()).toEqual(["second", null, null]);
 
