@@ -31,6 +31,11 @@ it("failed, waiting and drifted objects come first", () => {
   ]);
 });
 
+it("a change to a suspended bundle is said to stay", () => {
+  const [bundle] = siteObjects([{ bundle: "pos", observed: shop(4), isSuspended: true }], NO_PODS);
+  expect(bundle?.objects[3]?.drift).toBe("someone changed it, and the change stays during the suspension");
+});
+
 it("of thousands of objects, healthy ones are left out, and the counts stay", () => {
   const answer = siteObjects(
     [

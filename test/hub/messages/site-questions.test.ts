@@ -52,6 +52,18 @@ it.each<[string, Partial<Site>, string]>([
   expect(asked).toEqual([]);
 });
 
+it("after a repair, the site is asked for its objects again", async () => {
+  const { asked, questions, site, answerLast } = lab();
+  const before = questions.objects(site());
+  answerLast();
+  await before;
+  const restart = questions.operate(site(), { do: "restart", workload: "Deployment/till", namespace: "shop" });
+  answerLast();
+  await restart;
+  void questions.objects(site());
+  expect(asked).toHaveLength(3);
+});
+
 it("a hub that stops answers those who wait", async () => {
   const { questions, site } = lab();
   const answer = questions.objects(site());

@@ -3,11 +3,14 @@ import { bundleDetails } from "../../../hub/views/bundles/bundle-details.ts";
 import { versionBefore } from "../../../hub/views/bundles/version-changes.ts";
 import { runViews } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
+import { FleetMoment } from "../../../hub/views/pages/fleet-moment.ts";
+import { rolloutPage } from "../../../hub/views/pages/run-page.ts";
+import { searchSites } from "../../../hub/views/pages/site-search.ts";
 import { allRuns, type HubPort } from "../../../hub/views/snapshot.ts";
 import type { RunView } from "../../../shared/api/fleet.ts";
 import { revertHeadline } from "../../../shared/texts/revert-text.ts";
 import { runHeadline } from "../../../shared/texts/run-headline.ts";
-import { ShopLab, SOAKING } from "./shop-lab.ts";
+import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";
 
 /** Each line has a version, what became of it, and the number of its sites. */
 function accounts(hub: HubPort): string[] {
@@ -21,6 +24,10 @@ function baseOfLastRun(lab: ShopLab): string | undefined {
   const snapshot = lab.hub.read();
   const last = snapshot.runs.at(-1);
   return last && versionBefore(last.run, snapshot)?.version;
+}
+
+function momentOf({ hub }: ShopLab): FleetMoment {
+  return new FleetMoment({ hub, joins: { summary: () => null }, connections: () => new Map() });
 }
 
 async function revertTo(lab: ShopLab, to: string): Promise<void> {
@@ -81,4 +88,43 @@ test("a limited role gets the same fates, and counts that say that they are part
   const withoutCounts = (lines: string[]) => lines.map((line) => line.replace(/ \d+$/, ""));
   expect(withoutCounts(accounts(limited))).toEqual(withoutCounts(accounts(lab.hub)));
   expect(bundleDetails("pos", limited.read(), new Map())?.isPartial).toBe(true);
+});
+
+test("after a run of site records, a revert is shown under its version, and the page follows it", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0");
+  await lab.hub.act({ run: "pos-2", verb: "start", recordsOnly: true, ...BY_ADA });
+  await lab.pass(8);
+  expect(accounts(lab.hub)[0]).toBe("1.1.0 stable 4");
+  await revertTo(lab, "1.0.0");
+  expect(accounts(lab.hub)).toEqual(["1.1.0 reverted by ada 0", "1.0.0 stable 4"]);
+  const { run } = rolloutPage(momentOf(lab), { name: "pos" });
+  expect([run?.run.id, run?.headline?.text]).toEqual(["pos-2", "1.1.0 was reverted, and now runs at 0 of 4 sites."]);
+});
+
+test("a site that runs the version counts as updated while a paused run has other values for it", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", SOAKING);
+  await lab.ask("pause", "pos-2");
+  const snapshot = lab.hub.read();
+  const runs = snapshot.runs.map((seen) => {
+    const progress = seen.run.sites.get("s-1");
+    const sites = seen.run.sites.with(progress ? [["s-1", { ...progress, outcome: "pending" }]] : []);
+    return { ...seen, run: { ...seen.run, sites } };
+  });
+  const changed = { ...snapshot, runs };
+  expect(runHeadline(runViews(allRuns(changed), changed).at(-1) as RunView)?.text).toBe("1 of 4 sites is updated.");
+});
+
+test("the search takes states, label selectors and whole versions", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", SOAKING);
+  await lab.disconnect("s-4");
+  const found = (text: string): string =>
+    searchSites(momentOf(lab), text)
+      .map(({ id }) => id)
+      .toSorted()
+      .join();
+  const searches = ["ring!=shop", "ring in (lab, shop) offline", "ring=shop,!closed healthy", "pos@1.1.0", "ring=sho"];
+  expect(searches.map(found)).toEqual(["s-1", "s-4", "s-2,s-3", "s-1", ""]);
 });
