@@ -105,21 +105,15 @@ describe("the site page over HTTP", () => {
 
   // Only Linux gives a machine more than one loopback address.
   it.runIf(process.platform === "linux")("in a Pod, takes a form only through a forwarded port", async () => {
-    const { port, ask, token, actions } = await servedSite();
+    const { port, ask, actions } = await servedSite();
     vi.stubEnv("KUBERNETES_SERVICE_HOST", "kubernetes.test");
     onTestFinished(() => void vi.unstubAllEnvs());
-    const form = `token=${await token()}`;
-    const otherPod = {
-      port,
-      host: "127.0.0.1",
-      localAddress: "127.0.0.2",
-      method: "POST",
-      path: "/hold",
-      agent: false,
-    };
-    const [answer] = (await once(request(otherPod).end(form), "response")) as [IncomingMessage];
+    const headers = { "sec-fetch-site": "same-origin" };
+    const form = { port, host: "127.0.0.1", method: "POST", path: "/hold", headers, agent: false };
+    const ofOtherPod = request({ ...form, localAddress: "127.0.0.2" }).end();
+    const [answer] = (await once(ofOtherPod, "response")) as [IncomingMessage];
     expect([answer.resume().statusCode, actions]).toEqual([403, []]);
-    expect((await ask("POST", "/hold", {}, form)).status).toBe(303);
+    expect((await ask("POST", "/hold", headers)).status).toBe(303);
   });
 
   it("holds and releases updates by its own form", async () => {
