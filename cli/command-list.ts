@@ -126,6 +126,7 @@ const BUNDLE: Sections = {
     ["schema", "print the JSON Schema for editors", bundles],
     ["add", "allow a new bundle in the root and at the sites", bundles],
     ["remove", "delete a bundle at all sites", bundles],
+    ["revert", "take a reverted change out of main", bundles],
   ],
   "Look at versions:": [
     ["ls", "list the versions", bundles],

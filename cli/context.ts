@@ -28,6 +28,8 @@ export interface CliEnvironment {
   isInteractive?: boolean;
   /** Reads all of standard input. In a terminal, it reads one line without showing it. */
   readHidden?(question: string): Promise<Buffer>;
+  /** From now on, Ctrl-C prints this line before it ends the command. */
+  sayIfInterrupted?(line: string): void;
   /** Returns true if standard output was closed, so that an endless command knows to stop. */
   isOutputClosed?(): boolean;
 }

@@ -17,6 +17,13 @@ async function readLine(question: string): Promise<string> {
   }).finally(() => lines.close());
 }
 
+function sayIfInterrupted(line: string): void {
+  process.once("SIGINT", () => {
+    process.stderr.write(`\n${line}\n`);
+    process.kill(process.pid, "SIGINT");
+  });
+}
+
 const { stdout, env } = process;
 // Otherwise Windows would run a `git.exe` that somebody has pushed into the repository.
 if (process.platform === "win32") env["NoDefaultCurrentDirectoryInExePath"] = "1";
@@ -31,6 +38,7 @@ process.exitCode = await runSkerry(process.argv.slice(2), {
   env,
   ...(!env["SKERRY_NO_PROGRESS"] && progress),
   readLine,
+  sayIfInterrupted,
   isInteractive: process.stderr.isTTY && process.stdin.isTTY,
   readHidden: async (question) => (await import("../shared/process/hidden-prompt.ts")).readHidden(question),
   isOutputClosed: () => stdout.destroyed,

@@ -25,6 +25,7 @@ output:
   - confirm.ts
   - event-row.ts
   - fact-columns.ts
+  - log-text.ts
   - progress.ts
   - table.ts
   - tone.ts
@@ -40,6 +41,7 @@ git:
   - document-history.ts
   - git-session.ts
   - hooks.ts
+  - merge-file.ts
   - push.ts
   - repository.ts
   - reserved-versions.ts
@@ -170,7 +172,6 @@ inspect:
   - read-events.ts
   - read-status.ts
   - render-for-site.ts
-  - revert-in-git.ts
   - root-effects.ts
   - root-view.ts
   - site-names.ts
@@ -256,13 +257,13 @@ release:
   - describe-version.ts
   - moves/review-moves.ts
   - plan-release.ts
+  - revert-sources.ts
   - review-release.ts
   - run-release.ts
   - signatures/signed-before.ts
   - versions/choose-version.ts
   - versions/reverted-content.ts
   - versions/rollback-warnings.ts
-  - warnings-last.ts
 
 # Check the keys of a person, and the settings of their Git.
 doctor:

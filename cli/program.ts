@@ -14,6 +14,7 @@ import { EXAMPLES } from "./help/examples.ts";
 import { GUIDES } from "./help/guides.ts";
 import { fromKubectlWords } from "./help/kubectl-words.ts";
 import { ADDED_COLUMNS } from "./output/added-columns.ts";
+import { hasRunnerCommands, withoutRunnerCommands } from "./output/log-text.ts";
 import { Progress } from "./output/progress.ts";
 import { formatDetails, formatTable } from "./output/table.ts";
 
@@ -25,13 +26,14 @@ export async function runSkerry(typed: readonly string[], environment: CliEnviro
   let [exitCode, repo, format, terminal] = [0, ".", JSON_FORMAT, environment.terminal];
   const path = (file: string) => resolve(environment.folder, requireLocalPath(file));
   const progress = new Progress(environment.writeStatus, environment.logStatus);
+  const forLog = hasRunnerCommands(environment.env ?? {}) ? withoutRunnerCommands : String;
   const print = (text: string) => {
     progress.clear();
     environment.print(text);
   };
   const printError = (text: string) => {
     progress.clear();
-    environment.printError(text);
+    environment.printError(forLog(text));
   };
   const printAll = (lines: readonly string[]) => lines.forEach(print);
   const context: CliContext = {
@@ -39,7 +41,7 @@ export async function runSkerry(typed: readonly string[], environment: CliEnviro
     env: environment.env ?? {},
     journal: progress.counting(environment.journal ?? noJournal),
     progress,
-    print: (...lines) => printAll(lines.flat().map(plainText)),
+    print: (...lines) => printAll(lines.flat().map((line) => forLog(plainText(line)))),
     printError,
     printAsIs: print,
     printTable: (rows) => printAll(formatTable(rows, terminal)),
@@ -82,7 +84,7 @@ export async function runSkerry(typed: readonly string[], environment: CliEnviro
     const errors = allErrorsIn(error);
     for (const each of errors) {
       for (const line of [explainError(each), ...(await stepsAfter(each, context))])
-        environment.printError(plainText(line));
+        environment.printError(forLog(plainText(line)));
     }
     return errors.every((each) => each instanceof AppError && each.code === "usage") ? 2 : 1;
   }

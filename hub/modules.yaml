@@ -209,7 +209,6 @@ views:
   - bundles/delivery.ts
   - bundles/find-commits.ts
   - bundles/known-versions.ts
-  - bundles/revert-in-git.ts
   - bundles/version-accounts.ts
   - bundles/version-changes.ts
   - bundles/version-log.ts

@@ -333,7 +333,7 @@ texts:
   - forecast-text.ts
   - freeze-text.ts
   - gate-text.ts
-  - git-revert-command.ts
+  - source-revert.ts
   - kept-objects.ts
   - labels.ts
   - lost-history-text.ts

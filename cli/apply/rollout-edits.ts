@@ -9,6 +9,7 @@ import { isHigherVersion } from "../../shared/semver.ts";
 import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
+import { refuseHarms } from "../build/harms.ts";
 import { withVersion } from "../checkout/edit-yaml.ts";
 import { rolloutRule } from "../checkout/half-signed.ts";
 import { missingSigners } from "../checkout/own-keys.ts";
@@ -18,7 +19,7 @@ import { gitText } from "../git/run-git.ts";
 import { weighted } from "../inspect/field-changes.ts";
 import { findVersion } from "../inspect/versions.ts";
 import { lossWarnings } from "../release/checks/loss-warnings.ts";
-import { stepWarnings } from "../release/checks/step-warnings.ts";
+import { checkSteps } from "../release/checks/step-warnings.ts";
 import { describeVersion, stopSentence } from "../release/describe-version.ts";
 import { bundleRule } from "../release/review-release.ts";
 import { rollbackWarnings } from "../release/versions/rollback-warnings.ts";
@@ -211,10 +212,13 @@ export async function versionStep(
   for (const warning of isRollback ? rollbackWarnings(versions, from ?? "", spec.version) : [])
     comparison.notice("warning", [file], warning);
   const isSameTask = from === spec.version && equalJson(atBase?.sites, spec.sites);
-  const upgrade = { before, after, rollouts: [rollout] };
-  for (const warning of isRollback ? [] : await stepWarnings(signing.context, signing.checkout.repository, upgrade))
-    comparison.notice(isSameTask ? "reminder" : "warning", [file], warning);
+  const sources = comparison.folders.map(({ source }) => source).filter(({ name: bundle }) => bundle === spec.bundle);
+  const upgrade = { before, after, rollouts: [rollout], mayBeSkipped: sources.some((each) => each.mayBeSkipped) };
+  const steps = isRollback ? null : await checkSteps(signing.context, signing.checkout.repository, upgrade);
+  for (const warning of steps?.warnings ?? []) comparison.notice(isSameTask ? "reminder" : "warning", [file], warning);
   const isPromotion = !isRollback && atBase !== null && from !== spec.version;
+  const acceptance = { file, names: sources.flatMap((each) => each.acceptance.names) };
+  if (isPromotion) refuseHarms(steps?.harms ?? [], acceptance);
   for (const warning of before && isPromotion ? await lossWarnings(signing.checkout.repository, before, after) : [])
     comparison.notice("warning", [file], warning);
   const move = {

@@ -17,12 +17,12 @@ import { refuseSubmodule, withFilesOutsideGit } from "./checks/files-outside-git
 import { healthCheckErrors, withPortNumbers } from "./checks/health-checks.ts";
 import { checkHealthRules, kindsWithoutRule } from "./checks/health-rules.ts";
 import { helmDriverHarms } from "./checks/helm-driver.ts";
-import { dataWarnings, storageVersionWarnings } from "./checks/lasting-effects.ts";
+import { dataWarnings, newStorageVersions } from "./checks/lasting-effects.ts";
 import { MissingRights } from "./checks/missing-rights.ts";
-import { checkMarksOfOtherTools } from "./checks/other-tools.ts";
+import { checkMarksOfOtherTools, overwrittenObjects } from "./checks/other-tools.ts";
 import { ownWebhookWarnings } from "./checks/own-webhooks.ts";
 import { minAgentForPhases, phaseErrors } from "./checks/phases.ts";
-import { checkPlainSecrets, mayBePublic } from "./checks/plain-secrets.ts";
+import { checkPlainSecrets, keysInConfigMaps, mayBePublic } from "./checks/plain-secrets.ts";
 import { checkRenderedObjects } from "./checks/rendered-objects.ts";
 import { refuseRequirementCycle, versionWarnings } from "./checks/requirements.ts";
 import { workTreeWarnings } from "./checks/work-tree.ts";
@@ -192,7 +192,6 @@ export async function tryBuild(
     ...(await versionWarnings(folder, source, readHistory)),
   ];
   const warnings = [...new Set(found)];
-  const harms: Harm[] = [...helmDriverHarms(files)];
   const unsigned = {
     manifest: policy,
     delegation: delegation ?? NO_DELEGATION,
@@ -205,7 +204,14 @@ export async function tryBuild(
   if (rendered.needed !== null) errors.add([new MissingRights(rendered.needed, root, folder.path)]);
   warnings.push(...rendered.warnings);
   const history = await readHistory(source.name);
-  warnings.push(...(await storageVersionWarnings(repository, history.versions[0], files)));
+  const harms = [
+    ...(bundle.harms ?? []),
+    ...compiled.harms,
+    ...helmDriverHarms(files),
+    ...overwrittenObjects(open),
+    ...keysInConfigMaps(open),
+    ...(await newStorageVersions(repository, history.versions[0], files)),
+  ];
   const checked = withHubCheck(source, policy);
   const objects = files.map(({ object }) => object);
   const needsHubCheck = checked !== null && (await mayCutLink(repository, objects, history.versions));
@@ -303,6 +309,7 @@ export interface ParsedBundle {
   /** Lists the tools that the build used, with their versions. */
   inputs: Record<string, string>;
   warnings: string[];
+  harms?: readonly Harm[];
 }
 
 /** Reads bundle.yaml and its files. `root` says which custom kinds are cluster-scoped. */

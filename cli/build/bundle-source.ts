@@ -218,6 +218,8 @@ export interface BundleSource {
   rerunOnSecretChange: Readonly<Record<string, boolean>>;
   floor: string;
   from: string | undefined;
+  /** Is true for `from: any`, which says that a site may skip the migrations of earlier versions. */
+  mayBeSkipped: boolean;
   /** The default is the epoch of the delegation. */
   epoch: number | undefined;
   /** These settings go into the manifest unchanged. */
@@ -299,7 +301,8 @@ export function readBundleSource(text: string, file: string): BundleSource {
     restartOnChange,
     hubCheck: value.health?.hubCheck ?? true,
     floor,
-    from: value.from,
+    from: value.from === "any" ? undefined : value.from,
+    mayBeSkipped: value.from === "any",
     epoch: value.epoch,
     policy,
     defaults: unwrittenValues({ ...policy, floor, restartOnChange }, written as Json),

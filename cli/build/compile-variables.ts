@@ -6,7 +6,8 @@ import { isJsonObject, type Json, type KubeObject, objectsAt } from "../../share
 import { BEGIN_BASE64, END_BASE64, parseReference } from "../../shared/render/encodings.ts";
 import { allVariables } from "../../shared/render/secret-variables.ts";
 import type { ObjectFile } from "./content/manifests.ts";
-import { base64Hint, escapeHint, quotesHint, variableHint } from "./variable-hint.ts";
+import { type Harm, subjectOf } from "./harms.ts";
+import { base64Hint, escapeHint, quotesHint, type Unreplaced, variableHint } from "./variable-hint.ts";
 
 type Variables = NonNullable<BundleManifest["variables"]>;
 
@@ -18,6 +19,7 @@ export interface CompiledVariables {
   minAgent?: string;
   /** Warns about text that its author may have meant differently. */
   warnings: string[];
+  harms: Harm[];
 }
 
 /** Returns the type of a field, "any" if it has several types, or undefined if it is unknown. */
@@ -49,6 +51,7 @@ export function compileVariables(
     return `\${${name}}`;
   };
   const warnings = new Map<string, string>();
+  const harms: Harm[] = [];
   const withEncodings = new Set<ObjectFile>();
   const jsonPatches = new Set(overlays.filter(({ type }) => type === "json").map(({ patch }) => patch));
   const compiled = files.map((file) => {
@@ -58,9 +61,15 @@ export function compileVariables(
         if (hint === null || warnings.has(`${file.path} ${hint}`)) return;
         warnings.set(`${file.path} ${hint}`, `${file.where(jsonPointer(path))}: ${hint}`);
       };
-      if (file.object.kind === "Secret" && path[0] === "data") warn(base64Hint(text, Object.keys(variables)));
+      const refuse = (found: Unreplaced | null): void => {
+        if (found === null) return;
+        const { text: details, message, fix } = found;
+        const where = file.where(jsonPointer(path));
+        harms.push({ kind: "unreplaced-variable", subject: subjectOf(file.object), details, message, fix, where });
+      };
+      if (file.object.kind === "Secret" && path[0] === "data") refuse(base64Hint(text, Object.keys(variables)));
       if (!text.includes("${") || isIdentityField(path) || (isPatch && isPatchInstruction(path))) return text;
-      warn(variableHint(text, Object.keys(variables)));
+      refuse(variableHint(text, Object.keys(variables)));
       warn(escapeHint(text, Object.keys(variables)));
       const parts = partsOf(text, variables);
       if (parts.some((part) => part.isVariable && /[ |]/.test(part.text))) withEncodings.add(file);
@@ -82,6 +91,7 @@ export function compileVariables(
     ...(compiled.some(({ object }) => hasVariableInKey(object)) && { minAgent: SINCE.variablesInKeys }),
     ...(withEncodings.size > 0 && { minAgent: SINCE.encodings }),
     warnings: [...warnings.values()],
+    harms,
   };
 }
 

@@ -5,12 +5,23 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
-import type { Json } from "../../shared/kubernetes/kube-object.ts";
+import { type Json, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { CliContext } from "../context.ts";
 import { combineErrors } from "./error-list.ts";
 
 /** The manual has a row for each kind. */
-export const HARM_KINDS = ["missing-platform", "unseen-helm-release", "unsafe-move"] as const;
+export const HARM_KINDS = [
+  "install-job",
+  "missing-platform",
+  "overwritten-object",
+  "private-key",
+  "reverted",
+  "skipped-migration",
+  "storage-version",
+  "unreplaced-variable",
+  "unsafe-move",
+  "unseen-helm-release",
+] as const;
 
 export const HARM_NAME: RegExp = /^[a-z][a-z0-9-]*:[\w.+/:-]+$/;
 
@@ -41,6 +52,12 @@ export function nameOfHarm({ kind, subject, details }: Harm): string {
   const parts = [kind, subject.replaceAll(/[^\w.+/-]+/g, "-")];
   if (details !== undefined) parts.push(sha256Hex(stringifySorted(details)).slice(0, 6));
   return parts.join(":");
+}
+
+/** Returns the subject for an object, such as `ConfigMap/shop/till`. */
+export function subjectOf(object: KubeObject): string {
+  const { kind, namespace, name } = refOf(object);
+  return [kind, namespace, name].filter((part) => part !== "").join("/");
 }
 
 /** Returns the harms that nobody has accepted, each name once. */

@@ -1,27 +1,37 @@
 import { editDistance } from "../../shared/closest-match.ts";
 import { parseReference, referencesIn } from "../../shared/render/encodings.ts";
 
+/** Describes text that its author probably meant as a variable. */
+export interface Unreplaced {
+  text: string;
+  message: string;
+  fix: string;
+}
+
 /**
- * Returns a warning about the first `${...}` that stays text but looks like a declared variable,
+ * Describes the first `${...}` that stays text but looks like a declared variable,
  * because it is misspelt or has an operator as in a shell or in Flux. Returns null if there is
  * none. `$${` marks text on purpose.
  */
-export function variableHint(text: string, declared: readonly string[]): string | null {
+export function variableHint(text: string, declared: readonly string[]): Unreplaced | null {
   for (const [whole, inner] of text.matchAll(/\$\$\{|\$\{([^{}]*)\}?/g)) {
     if (inner === undefined || declared.includes(parseReference(inner)?.name ?? "")) continue;
-    const [, name = "", rest = ""] = /^\s*(\w+)\s*(.*)$/s.exec(inner) ?? [];
+    const [, prefix = "", name = "", rest = ""] = /^\s*([#!]?)(\w+)\s*(.*)$/s.exec(inner) ?? [];
     const shown = whole.length > 60 ? `${whole.slice(0, 60)}...` : whole;
-    const asText = `to keep the text, write \`$${shown}\``;
-    if (declared.includes(name) && rest.startsWith("|")) {
-      return `\`${shown}\` stays as text, because there is no such encoding: write \`\${${name} | json}\`, or the same with yaml, url or base64; ${asText}`;
-    }
-    if (declared.includes(name) && rest !== "") {
-      return `\`${shown}\` stays as text, because variables have no operators: write \`\${${name}}\`, and set \`default\` of ${name} under variables; ${asText}`;
-    }
-    const similar = declared.find((other) => looksLike(name, other));
-    if (similar !== undefined) {
-      return `\`${shown}\` stays as text, because no such variable is declared: did you mean \`\${${similar}}\`? ${asText}`;
-    }
+    const because = (reason: string, fix: string): Unreplaced => ({
+      text: whole,
+      message: `\`${shown}\` stays as text, because ${reason}`,
+      fix: `${fix}; to keep the text, write \`$${shown}\``,
+    });
+    if (declared.includes(name) && rest.startsWith("|"))
+      return because("there is no such encoding", `write \`\${${name} | json}\`, or the same with yaml, url or base64`);
+    if (declared.includes(name) && prefix + rest !== "")
+      return because(
+        "variables have no operators",
+        `write \`\${${name}}\`, and set \`default\` of ${name} under variables`,
+      );
+    const similar = prefix === "" ? declared.find((other) => looksLike(name, other)) : undefined;
+    if (similar !== undefined) return because("no such variable is declared", `you may mean \`\${${similar}}\``);
   }
   return null;
 }
@@ -41,15 +51,13 @@ export function escapeHint(text: string, declared: readonly string[]): string | 
   return null;
 }
 
-/**
- * Returns a warning about the first declared variable inside base64, as a secretGenerator writes
- * it.
- */
-export function base64Hint(encoded: string, declared: readonly string[]): string | null {
+/** Describes the first declared variable inside base64, as a secretGenerator writes it. */
+export function base64Hint(encoded: string, declared: readonly string[]): Unreplaced | null {
   const text = Buffer.from(encoded, "base64").toString("latin1");
   const name = referencesIn(text).find((each) => declared.includes(each.name))?.name;
   if (name === undefined) return null;
-  return `\`\${${name}}\` stays as text, because this value is in base64: write it under stringData of a Secret`;
+  const message = `\`\${${name}}\` stays as text, because this value is in base64`;
+  return { text: name, message, fix: "write it under stringData of a Secret" };
 }
 
 /** The names may differ in case, and in one of every three letters. */

@@ -174,6 +174,7 @@ export class Checkout {
       .during(`pushing ${branch}`, push, { mayPrompt: true })
       .catch(async (error: unknown) => {
         const isRefused = error instanceof AppError && (error.code === "busy" || error.code === "config");
+        if (isRefused && (await this.#hasArrived(head, branch))) return;
         if (isRefused && unpushed > 0) {
           await runGit(folder, ["reset", "--quiet", "--soft", `HEAD~${unpushed}`]);
           this.#context.print("removed the commits; their changes stay in this checkout");
@@ -181,7 +182,7 @@ export class Checkout {
         throw error;
       });
     // A single-branch clone does not update the remote refs of other branches by itself.
-    if ((await branchHead(repository, branch)) !== head)
+    if (review !== undefined || (await branchHead(repository, branch)) === remote)
       await runGit(folder, ["update-ref", `refs/remotes/origin/${branch}`, head]);
     this.#context.print(`pushed ${branch}`);
   }
@@ -240,6 +241,14 @@ export class Checkout {
     const part = this.review === undefined ? "" : "^{tree}";
     const { folder } = this.repository;
     return (await objectId(folder, `${remote}${part}`)) === (await objectId(folder, `HEAD${part}`));
+  }
+
+  /** Another command in the same clone may have pushed these commits together with its own. */
+  async #hasArrived(commit: string, branch: string): Promise<boolean> {
+    const { repository } = this;
+    await fetchOrigin(repository).catch(() => {});
+    const remote = await branchHead(repository, branch);
+    return remote !== null && (await gitText(repository.folder, ["rev-list", "-1", `${remote}..${commit}`])) === "";
   }
 
   async #switchToReview(): Promise<void> {

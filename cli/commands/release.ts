@@ -5,6 +5,7 @@ import { dnsLabel, version as versionSchema } from "../../shared/documents/schem
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { shellLine } from "../../shared/shell-line.ts";
+import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { splitImage } from "../build/images/image-name.ts";
@@ -19,7 +20,6 @@ import { HubClient } from "../hub-client.ts";
 import { outlastHub } from "../inspect/outlast-hub.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
 import { release } from "../release/run-release.ts";
-import { withWarningsLast } from "../release/warnings-last.ts";
 import { differentValues } from "../secrets/different-values.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { collect, withHubAddress, withMessageOption } from "./options.ts";
@@ -99,26 +99,24 @@ export function releaseCommand(context: CliContext): Command {
   return withReleaseOptions(command).action(async (names: string[], options: ReleaseOptions) => {
     const { image: images = [], version, delegate, secondKey, accept } = options;
     checkArguments(names, options);
-    const signing = await openSigningContext(context, options);
+    const signing = await openSigningContext(context, { ...options, trailer: APPLY_TRAILER });
     const errors = new ErrorList();
     const plans: ReleasePlan[] = [];
-    await withWarningsLast(signing, async (quiet) => {
-      // One broken bundle must not hold back the others.
-      for (const folder of options.all ? await releasedFolders(signing, errors) : new Set(names)) {
-        const request = {
-          folder,
-          images,
-          charts: options.chart,
-          refs: options.ref,
-          version,
-          delegate,
-          secondKey,
-          accept,
-        };
-        const plan = await errors.attempt(() => release(quiet, request, options, differentValues), null);
-        if (plan !== null) plans.push(plan);
-      }
-    });
+    // One broken bundle must not hold back the others.
+    for (const folder of options.all ? await releasedFolders(signing, errors) : new Set(names)) {
+      const request = {
+        folder,
+        images,
+        charts: options.chart,
+        refs: options.ref,
+        version,
+        delegate,
+        secondKey,
+        accept,
+      };
+      const plan = await errors.attempt(() => release(signing, request, options, differentValues), null);
+      if (plan !== null) plans.push(plan);
+    }
     const faults = errors.sorted();
     if (faults.length > 0) throw combineErrors(faults);
     await finish(signing, plans, options);
@@ -131,9 +129,9 @@ export function bundleRemoveCommand(context: CliContext): Command {
     .argument("<name>", "folder in bundles/")
     .option("-l, --selector <labels>", "only from the sites with these labels, as for kubectl");
   return withReleaseOptions(command).action(async (folder: string, options: ReleaseOptions & { selector?: string }) => {
-    const signing = await openSigningContext(context, options);
+    const signing = await openSigningContext(context, { ...options, trailer: APPLY_TRAILER });
     const request = { folder, images: [], remove: true, selector: options.selector, accept: options.accept };
-    await finish(signing, [await withWarningsLast(signing, (quiet) => release(quiet, request, options))], options);
+    await finish(signing, [await release(signing, request, options)], options);
   });
 }
 

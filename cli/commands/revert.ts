@@ -1,7 +1,6 @@
 import { Command } from "commander";
 import { type BundleRevertView, bundleRevertView } from "../../shared/api/bundle-revert.ts";
 import { AppError } from "../../shared/errors.ts";
-import { listFirst } from "../../shared/list-first.ts";
 import { wantsData } from "../../shared/output/option.ts";
 import { command as advice } from "../../shared/texts/behind-reasons.ts";
 import {
@@ -11,10 +10,12 @@ import {
   revertHeadline,
   revertRemarks,
   STILL_IN_MAIN,
+  strandedSites,
+  strandedText,
 } from "../../shared/texts/revert-text.ts";
+import { sourceRevertCommand } from "../../shared/texts/source-revert.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
-import { revertInGit } from "../inspect/revert-in-git.ts";
 import { waitForMain } from "../inspect/wait-for-main.ts";
 import { confirm } from "../output/confirm.ts";
 import { type VerbOptions, withVerbOptions } from "./options.ts";
@@ -47,19 +48,18 @@ async function revert(context: CliContext, bundle: string, options: RevertOption
     context.printError("nothing was changed");
     return context.setExitCode(1);
   }
+  const unknown = "The revert was sent to the hub, and may have begun. To make sure, run the command again.";
   // The request names the version that the person has seen, in case a run has completed meanwhile.
-  const done = await client.revertBundle(path, { reason, who, to: preview.to ?? undefined });
-  if (!wantsData(output)) context.print("", resultLine(done));
-  const { command: git, sharedFiles } = (await revertInGit(context.repo(), done)) ?? {
-    command: done.git,
-    sharedFiles: [],
-  };
-  if (sharedFiles.length > 0)
-    context.printNotes("warning", [
-      `the Git command also restores ${listFirst(sharedFiles, 3)}, which other bundles may use`,
-    ]);
+  const sending = client.revertBundle(path, { reason, who, to: preview.to ?? undefined });
+  context.sayIfInterrupted?.(unknown);
+  const done = await sending;
+  const git = sourceRevertCommand(done);
   if (wantsData(output)) context.printData({ ...done, git });
-  else if (git !== null) context.print(STILL_IN_MAIN, `  ${git}`);
+  else context.print("", resultLine(done), git === null ? [] : [STILL_IN_MAIN, `  ${git}`]);
+  const stranded = strandedSites(done);
+  if (stranded.length === 0) return;
+  context.printError(strandedText(stranded));
+  context.setExitCode(1);
 }
 
 function previewLines(view: BundleRevertView): string[] {

@@ -20,6 +20,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   "bundle publish": ["skerry bundle publish pos@1.4.2", "skerry bundle publish pos@1.4.2 --to /media/stick"],
   "bundle remove": ["skerry bundle remove signage --watch", "skerry bundle remove pos --selector region=west --watch"],
+  "bundle revert": ["skerry bundle revert pos 1.4.3 --to 1.4.2 --branch revert/pos"],
   "bundle render": [
     "skerry bundle render pos@1.4.2 --site s-0017",
     "skerry bundle render bundles/pos --labels ring=lab -o yaml",

@@ -70,6 +70,7 @@ export interface ReleasePlan {
   name: string;
   version: string;
   draft: Draft;
+  source: BundleSource;
   /** Holds the version's content. Its number and source commit are not final. */
   built: BuiltBundle;
   /** These versions have the folder's sources, but another `skerry` or tool has built them. */
@@ -104,7 +105,6 @@ export interface ReleasePlan {
 
 /** Holds a folder's content before a version is chosen for it. */
 export interface BuiltRelease extends Omit<ReleasePlan, keyof VersionChoice | "position" | "isPublished"> {
-  source: BundleSource;
   /** Lists the version names that are published or reserved, newest first. */
   taken: string[];
   /** For a removal from some sites, this is the version that these sites run. */

@@ -25,16 +25,16 @@ import type { RootChain } from "../sign/root-chain.ts";
 import { readSiteRecords } from "../sign/write-site-records.ts";
 import { checkImages } from "./checks/check-images.ts";
 import { lackingValueWarnings, requireValuesFit } from "./checks/refused-values.ts";
-import { warnOfLostEffects } from "./checks/release-warnings.ts";
+import { checkEffects } from "./checks/release-warnings.ts";
 import { describeRelease } from "./describe-version.ts";
 import { firstRolloutYaml } from "./first-files.ts";
 import { type CompareValues, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 import { plannedWaveLines } from "./planned-waves.ts";
 import { compareWithWaiting } from "./signatures/next-signer.ts";
-import { revertedContentWarnings } from "./versions/reverted-content.ts";
+import { type RevertedContent, revertedContent } from "./versions/reverted-content.ts";
 
-export interface ReleaseReview extends MoveReview {
+export interface ReleaseReview extends MoveReview, Pick<RevertedContent, "running"> {
   /** These rollout files get the version, or a further signature. */
   toSign: readonly RolloutOfBundle[];
 }
@@ -64,16 +64,16 @@ export async function reviewRelease(
   await requireSites(signing, plan);
   await requireValuesFit(plan);
   context.printNotes("warning", await lackingValueWarnings(plan));
-  await warnOfLostEffects(signing, plan);
-  context.printNotes("warning", await revertedContentWarnings(signing, plan));
+  const ofEffects = await checkEffects(signing, plan);
+  const { harms: ofReverts, running } = await revertedContent(signing, plan);
   const ofImages = await checkImages(signing, plan, mirror);
   const { moves, harms: ofMoves } = await reviewMoves(signing, plan, compareValues);
   context.printNotes("warning", plan.built.warnings);
   context.printNotes("warning", await lineEndingWarnings(plan.draft, plan.before?.manifest.source.commit));
-  const harms = [...(plan.isPublished ? [] : plan.built.harms), ...ofImages, ...ofMoves];
+  const harms = [...(plan.isPublished ? [] : plan.built.harms), ...ofEffects, ...ofReverts, ...ofImages, ...ofMoves];
   if (plan.isRevert) warnOfHarms(context, harms, plan.built.acceptance);
   else refuseHarms(harms, plan.built.acceptance);
-  return { moves, toSign };
+  return { moves, toSign, running };
 }
 
 /**
@@ -121,7 +121,7 @@ async function printDelegation(signing: SigningContext, roots: RootChain, plan: 
   }
 }
 
-function printVersion({ context, dryRun }: SigningContext, plan: ReleasePlan, review: MoveReview): void {
+function printVersion({ context, dryRun }: SigningContext, plan: ReleasePlan, review: ReleaseReview): void {
   const { name, version, before } = plan;
   const changes = before === null ? "" : `, with these changes since ${before.manifest.version}`;
   context.print(`${plan.isPublished ? "use the published" : "sign"} ${name}@${version}${changes}:`);
@@ -130,6 +130,11 @@ function printVersion({ context, dryRun }: SigningContext, plan: ReleasePlan, re
   const diff = shellLine("skerry", "bundle", "diff", `${name}@${before?.manifest.version}`, `${name}@${version}`);
   const shownBy = `\`${dryRun && !plan.isPublished ? "skerry plan" : diff}\``;
   context.print(foldLongValues(lines, shownBy).map(({ text }) => `  ${text}`));
+  for (const older of review.running) {
+    context.print(`the sites that run ${older.manifest.version}, the last good version, get these changes:`);
+    const all = describeRelease({ ...plan, before: older }, review);
+    context.print(foldLongValues(all, "`skerry plan`").map(({ text }) => `  ${text}`));
+  }
 }
 
 /** Anyone who can push can change a rollout file, so its signers are shown the whole file. */

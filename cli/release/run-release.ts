@@ -45,6 +45,7 @@ import {
 import { buildToSign, collectSignatures } from "./signatures/next-signer.ts";
 import { readWaitingVersion, requireCommitted, writeWaitingVersion } from "./signatures/waiting-version.ts";
 import { requireReviewedContent, requireUnchangedFiles } from "./versions/committed-content.ts";
+import { withWarningsLast } from "./warnings-last.ts";
 
 /**
  * Commits, builds, signs and publishes a bundle, and then changes its rollout files. Each step is
@@ -56,6 +57,23 @@ export async function release(
   mirror: MirrorOptions,
   compareValues?: CompareValues,
 ): Promise<ReleasePlan> {
+  const { context, checkout } = signing;
+  const { plan, review } = await withWarningsLast(signing, (quiet) => prepare(quiet, request, mirror, compareValues));
+  if (review === null || signing.dryRun) return plan;
+  const order = { command: commandOf(request), verb: request.remove ? "Remove" : "Release", mirror } as const;
+  if (signing.publishes === "nothing") await proposeRelease(signing, plan, review, order);
+  else await signRelease(signing, plan, review, order);
+  if (checkout.review !== undefined) context.print(`merge the branch ${checkout.review} to roll out ${plan.version}`);
+  return plan;
+}
+
+/** Builds, checks and shows a release. The review is null if nothing is new. */
+async function prepare(
+  signing: SigningContext,
+  request: ReleaseRequest,
+  mirror: MirrorOptions,
+  compareValues?: CompareValues,
+): Promise<{ plan: ReleasePlan; review: ReleaseReview | null }> {
   const { context, checkout } = signing;
   const roots = await readRootChain(checkout.repository.folder);
   const planning = () => planRelease(context, checkout, roots, request);
@@ -70,17 +88,12 @@ export async function release(
   if (plan.isPublished && toSign.length === 0) {
     context.print(`${plan.name}@${plan.version}: nothing is new`);
     if (request.images.length === 0) context.printNotes("left out", await movedTagNotes(plan.draft));
-    return plan;
+    return { plan, review: null };
   }
   const review = await reviewRelease(signing, plan, toSign, mirror, compareValues);
   await printRelease(signing, roots, plan, review);
   if (signing.publishes !== "nothing") context.printNotes("warning", await pauseWarnings(context, plan));
-  if (signing.dryRun) return plan;
-  const order = { command: commandOf(request), verb: request.remove ? "Remove" : "Release", mirror } as const;
-  if (signing.publishes === "nothing") await proposeRelease(signing, plan, review, order);
-  else await signRelease(signing, plan, review, order);
-  if (checkout.review !== undefined) context.print(`merge the branch ${checkout.review} to roll out ${plan.version}`);
-  return plan;
+  return { plan, review };
 }
 
 interface ReleaseOrder {

@@ -52,7 +52,7 @@ export const bundleRevertView = z.object({
   mayFail,
   deletes,
   needed,
-  /** This command takes the change out of `main`. It is null if the hub cannot name the source. */
+  /** This command takes the change out of `main`. It is null without `to` or `versions`. */
   git: z.nullable(z.string()),
 });
 

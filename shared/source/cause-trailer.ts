@@ -26,7 +26,7 @@ export function causesOf(message: string, path: string): string[] {
 }
 
 /**
- * `skerry apply` marks its commits with this trailer. Such a commit follows from a merge, and is no
+ * `skerry apply` and `skerry release` mark their commits with this trailer. Such a commit is no
  * decision of the person who has paused a run, so it does not end that pause.
  */
 export const APPLY_TRAILER = "Skerry-Command: apply";

@@ -81,4 +81,13 @@ export function choicesProblem({ bundle, choices = [] }: BundleRevertView): { me
 }
 
 export const STILL_IN_MAIN =
-  "If the change stays in main, the next release deploys it again. To remove it from main, run this command, and then push or open a pull request:";
+  "The change is still in main, so Skerry refuses the next release. To take it out, run this command in a checkout, and add --push or --branch NAME:";
+
+/** Returns the sites that a revert leaves on a reverted version. */
+export function strandedSites({ left, groups }: Pick<BundleRevertView, "left" | "groups">): string[] {
+  return [...left.map(({ site }) => site), ...groups.flatMap(({ limit, sites }) => (limit === undefined ? [] : sites))];
+}
+
+export function strandedText(sites: readonly string[]): string {
+  return `The revert is incomplete, because ${sitesText(sites)} cannot roll back. Release a fix for them.`;
+}

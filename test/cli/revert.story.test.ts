@@ -45,7 +45,10 @@ test("a site that may not go back needs a person, until a fix has reached it", a
   lab.publish(3);
   deploy(lab, "1.2.0", "3a9b1c2", "  - { name: lab, sites: { ring: lab }, soak: 1h }");
   await lab.pass(8);
-  await revert();
+  expect(await revert()).toMatchObject({
+    code: 1,
+    err: expect.arrayContaining([expect.stringMatching(/incomplete.*s-6/)]),
+  });
   await lab.pass(8);
   const needsYou = /✗ 1 site cannot roll back from pos 1.2.0, which was reverted: s-6/;
   expect(await text("fleet", "status")).toMatch(needsYou);

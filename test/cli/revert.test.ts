@@ -63,7 +63,7 @@ test.each([true, false])(
     const status = (await skerry("fleet", "status")).out.join("\n");
     expect(status).toContain("Release a higher version");
     expect(status.includes("skerry revert pos --to 1.0.0"), status).toBe(!hasFloor);
-    await skerry(...REVERT, "--to", "1.0.0");
+    expect((await skerry(...REVERT, "--to", "1.0.0")).code).toBe(hasFloor ? 1 : 0);
     expect(await versionInLab(fleet)).toBe(hasFloor ? "1.1.0" : "1.0.0");
   },
 );

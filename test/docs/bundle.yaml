@@ -175,7 +175,7 @@ keys:
   prune.allow: Namespaces, volumes, volume claims and CRDs that may be deleted. All others of these kinds stay.
   hold.atMost: How long the people at a site may postpone this version. `"0"` forbids that.
   floor: "The lowest version that a site may roll back to: `previous`, `this`, a published version, or an age. `30d` is the newest version whose signed date is 30 days before this version's, but never less than the previous version's floor."
-  from: The lowest version that a site may upgrade from. A site with a lower version gets there in steps.
+  from: The lowest version that a site may upgrade from. A site with a lower version gets there in steps. `any` says that a site may skip the migrations of all earlier versions.
   epoch: The epoch of the delegation in the root.
   remove: If `true`, sites delete the bundle. Such a version has no `content`.
   minAgent: The oldest agent that may run this version. The build raises it if the bundle needs a newer one.

@@ -12,6 +12,7 @@ import { mayRecreate } from "../../../shared/render/recreate.ts";
 import type { PublishedVersion } from "../../git/bundle-history.ts";
 import { findBlobs, type Repository } from "../../git/repository.ts";
 import type { ObjectFile } from "../content/manifests.ts";
+import { type Harm } from "../harms.ts";
 
 /** Warns if a bundle asks to delete data that `prune.allow` does not permit it to delete. */
 export function dataWarnings(
@@ -29,14 +30,14 @@ export function dataWarnings(
 }
 
 /**
- * Warns about each CustomResourceDefinition whose storage version is missing from the bundle's last
+ * Finds each CustomResourceDefinition whose storage version is missing from the bundle's last
  * published version.
  */
-export async function storageVersionWarnings(
+export async function newStorageVersions(
   { folder }: Repository,
   last: PublishedVersion | undefined,
   files: readonly ObjectFile[],
-): Promise<string[]> {
+): Promise<Harm[]> {
   const definitions = files.filter(({ object }) => object.kind === "CustomResourceDefinition");
   if (last === undefined || definitions.length === 0) return [];
   const published = last.manifest.files.filter(({ path }) => /-CustomResourceDefinition/i.test(path));
@@ -47,13 +48,19 @@ export async function storageVersionWarnings(
   const earlier = blobs
     .filter((blob, index) => blob !== null && sha256Hex(blob) === published[index]?.sha256)
     .map((blob) => JSON.parse(String(blob)) as KubeObject);
-  return definitions.flatMap(({ object, where }) => {
+  return definitions.flatMap(({ object, where }): Harm[] => {
     const before = earlier.find(({ metadata }) => metadata.name === object.metadata.name);
     const storage = versionsOf(object).find((version) => version["storage"] === true)?.["name"];
     if (before === undefined || typeof storage !== "string" || versionsOf(before).some(({ name }) => name === storage))
       return [];
     return [
-      `${where("/spec/versions")}: ${last.manifest.version} does not have the storage version ${storage}, and a rollback cannot remove it: first publish a version that has it with \`storage: false\``,
+      {
+        kind: "storage-version",
+        subject: `${object.metadata.name}/${storage}`,
+        message: `${last.manifest.version} does not have the storage version ${storage}, and a rollback cannot remove it`,
+        fix: "first publish a version that has it with `storage: false`",
+        where: where("/spec/versions"),
+      },
     ];
   });
 }

@@ -2,6 +2,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { markValues } from "../../../shared/kubernetes/keep-marks.ts";
 import { objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
+import { type Harm, subjectOf } from "../harms.ts";
 
 const HOOKS = ["helm.sh/hook", "argocd.argoproj.io/hook"];
 /** Helm and Argo CD never apply these hooks during a successful installation or upgrade. */
@@ -16,10 +17,29 @@ const IGNORED: readonly (readonly [name: string, values: RegExp, advice: string]
   ["argocd.argoproj.io/sync-wave", /^-?[1-9]/, "order the objects with `phases`"],
   ["argocd.argoproj.io/sync-options", /^force=true$/, "list the object under `recreate`"],
   ["kustomize.toolkit.fluxcd.io/force", /^enabled$/, "list the object under `recreate`"],
-  ["kustomize.toolkit.fluxcd.io/ssa", /^(?:merge|ifnotpresent)$/, "list fields that others set under `drift.ignore`"],
-  ["kustomize.toolkit.fluxcd.io/ssa", /^ignore$/, "sites apply the object; remove it if they must not"],
-  ["kustomize.toolkit.fluxcd.io/reconcile", /^disabled$/, "sites apply the object; remove it if they must not"],
+  ["kustomize.toolkit.fluxcd.io/ssa", /^merge$/, "list fields that others set under `drift.ignore`"],
 ];
+
+/** With these annotations, Flux leaves an object as it is in the cluster. */
+const HANDS_OFF: readonly (readonly [name: string, values: RegExp])[] = [
+  ["kustomize.toolkit.fluxcd.io/ssa", /^(?:ifnotpresent|ignore)$/],
+  ["kustomize.toolkit.fluxcd.io/reconcile", /^disabled$/],
+];
+
+/** Finds the objects that Flux would leave alone, and that a site would overwrite. */
+export function overwrittenObjects(files: readonly ObjectFile[]): Harm[] {
+  return files.flatMap((file) =>
+    HANDS_OFF.filter(([name, values]) => valuesOf(file, name)?.some((value) => values.test(value))).map(
+      ([name]): Harm => ({
+        kind: "overwritten-object",
+        subject: subjectOf(file.object),
+        message: `\`${markOf(file, name)}\` has no effect, so sites would overwrite what the object has in their cluster`,
+        fix: "remove the object from the bundle, or remove the annotation and list the fields that others set under `drift.ignore`",
+        where: locationIn(file, ""),
+      }),
+    ),
+  );
+}
 
 /**
  * Finds annotations that make Helm, Flux or Argo CD treat an object differently than a site does.

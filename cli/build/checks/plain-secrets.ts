@@ -4,12 +4,13 @@ import { removesObject } from "../../../shared/render/overlays.ts";
 import { keysWithVariables } from "../../../shared/render/secret-variables.ts";
 import type { BundleSource } from "../bundle-source.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
+import { type Harm, subjectOf } from "../harms.ts";
 
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----/;
 
 /**
  * Refuses unencrypted Secrets that `plainSecrets` does not name. Warns about entries of
- * `plainSecrets` that match no Secret, and about private keys in ConfigMaps.
+ * `plainSecrets` that match no Secret.
  */
 export function checkPlainSecrets(
   files: readonly ObjectFile[],
@@ -40,11 +41,23 @@ export function checkPlainSecrets(
       ? []
       : [`${where(`/plainSecrets/${index}`)}: no unencrypted Secret has the name ${name}`],
   );
-  const privateKeys = files.flatMap((file) => {
+  return { faults, warnings: unused };
+}
+
+export function keysInConfigMaps(files: readonly ObjectFile[]): Harm[] {
+  return files.flatMap((file): Harm[] => {
     const key = file.object.kind === "ConfigMap" ? privateKeyIn(file) : undefined;
-    return key === undefined ? [] : [`${file.where(`/data/${key}`)}: a private key in a ConfigMap is not protected`];
+    if (key === undefined) return [];
+    return [
+      {
+        kind: "private-key",
+        subject: `${subjectOf(file.object)}/${key}`,
+        message: "a private key in a ConfigMap is not protected, and anyone can read a bundle",
+        fix: "put it into a Secret, as a secret variable",
+        where: file.where(`/data/${key}`),
+      },
+    ];
   });
-  return { faults, warnings: [...unused, ...privateKeys] };
 }
 
 /** Returns false for an unencrypted Secret that `plainSecrets` does not name. */

@@ -7,6 +7,7 @@ const CURRENT_TIME: Difference = [
   /(?<![\w.$])(?:now|ago)\b/,
   "the template uses the current time, so a later build may differ",
 ];
+const OF_RELEASE = /\.Release\.(?:IsInstall|IsUpgrade|Revision)\b/;
 
 /** These parts of a template give another result in a build than with `helm upgrade`. */
 const DIFFERENT_IN_A_BUILD: readonly Difference[] = [
@@ -16,7 +17,7 @@ const DIFFERENT_IN_A_BUILD: readonly Difference[] = [
     "the template uses `lookup`, which finds nothing, because a build asks no cluster; if the chart needs the result, set it in the values",
   ],
   [
-    /\.Release\.(?:IsInstall|IsUpgrade|Revision)\b/,
+    OF_RELEASE,
     "each version is rendered as a first installation: .Release.IsInstall is always true, .Release.IsUpgrade false and .Release.Revision 1; check that the result is right for an upgrade, too",
   ],
 ];
@@ -39,6 +40,10 @@ export function templateWarnings(files: ChartFiles, parts = DIFFERENT_IN_A_BUILD
       return [`${path}:${line}: ${warning}`];
     });
   });
+}
+
+export function mayDifferInUpgrade(files: ChartFiles): boolean {
+  return [...files].some(([path, text]) => !path.endsWith("NOTES.txt") && OF_RELEASE.test(text));
 }
 
 export function usesTime(files: ChartFiles): boolean {

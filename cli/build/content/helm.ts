@@ -9,6 +9,7 @@ import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, isOutsideRepository, readCommittedText } from "../../git/repository.ts";
 import type { BundleSource } from "../bundle-source.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
+import type { Harm } from "../harms.ts";
 import { checkChartSecrets, withGuards } from "../secrets/chart-secrets.ts";
 import {
   type ChartFiles,
@@ -26,7 +27,15 @@ import { doubleDollarWarnings, keepDoubleDollars } from "./helm-dollars.ts";
 import { withEncodings } from "./helm-encodings.ts";
 import { findGenerated, type GeneratedObjects } from "./helm-generated.ts";
 import { type ConvertedHooks, convertHooks, hookOrderErrors, unusedSkipHookWarnings } from "./helm-hooks.ts";
-import { inFixedOrder, mapActions, queriedApis, templateWarnings, usesTime } from "./helm-templates.ts";
+import {
+  inFixedOrder,
+  mapActions,
+  mayDifferInUpgrade,
+  queriedApis,
+  templateWarnings,
+  usesTime,
+} from "./helm-templates.ts";
+import { installJobs } from "./helm-upgrade.ts";
 import { hasVariable, refuseEncryptedValues, type Values, valuesFileWith } from "./helm-values.ts";
 import { checkChartVariables } from "./helm-variables.ts";
 import { requireBoundedYaml } from "./input-limits.ts";
@@ -72,6 +81,7 @@ export async function renderHelm(
   inputs: Record<string, string>;
   faults: AppError[];
   warnings: string[];
+  harms: Harm[];
 }> {
   const location = where(`${content.at}/helm`);
   const helm = await findHelm(location);
@@ -100,6 +110,7 @@ export async function renderHelm(
       secretVariables,
     };
     const [renderings, trials, outputs]: [Rendering[], ChartTrial[], ConvertedHooks[]] = [[], [], []];
+    const harms: Harm[] = [];
     const isCommitted = typeof content.chart === "string" && content.git === undefined;
     const faults = isCommitted ? staleSubcharts(templates, posix.join(bundle.path, path)) : [];
     const names = [...Object.keys(variables), ...secretVariables];
@@ -111,6 +122,11 @@ export async function renderHelm(
         unknownApis.length === 0 ? output : await template(chart, values, unknownApis).catch(() => output);
       if (generated.changing.length === 0)
         warnings.push(...missingObjectsWarning(output, withApis, unknownApis, location));
+      // Some charts refuse an upgrade unless they can look up a password in the cluster.
+      const asUpgrade = mayDifferInUpgrade(templates)
+        ? await template(chart, values, content.apiVersions, ["--is-upgrade"]).catch(() => output)
+        : output;
+      harms.push(...installJobs(output.files, asUpgrade.files));
       outputs.push(output);
       const repeatable = withoutObjects(trialOf(chart, values, output), generated.changing);
       const trial = usesTime(templates) ? withSteadyClock(repeatable, (fault) => faults.push(fault)) : repeatable;
@@ -136,6 +152,7 @@ export async function renderHelm(
     const usedSkipHooks = outputs.flatMap((output) => output.usedSkipHooks);
     return {
       ...findVariants(renderings),
+      harms,
       inputs: { helm: version, kubernetes, ...inputs },
       faults: [
         ...faults,
@@ -243,8 +260,9 @@ async function template(
   { helm, kubernetes, bundle, workspace, content, path, templates, texts, location }: Chart,
   values: readonly string[],
   apis: readonly string[] = content.apiVersions ?? [],
+  flags: readonly string[] = [],
 ): Promise<ConvertedHooks> {
-  const args = ["template", content.releaseName, join(workspace.content, path), "--include-crds"];
+  const args = ["template", content.releaseName, join(workspace.content, path), "--include-crds", ...flags];
   args.push("--kube-version", kubernetes, "--namespace", content.namespace);
   args.push(...values.flatMap((file) => ["--values", join(workspace.content, file)]));
   args.push(...apiArguments(kubernetes, apis));

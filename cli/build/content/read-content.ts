@@ -3,6 +3,7 @@ import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, filesAt, missingPath, readTexts } from "../../git/repository.ts";
 import type { BundleSource, ContentSource, FolderContent } from "../bundle-source.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
+import type { Harm } from "../harms.ts";
 import { setDefaultNamespace } from "./default-namespace.ts";
 import { renderHelm } from "./helm.ts";
 import { renderKustomize } from "./kustomize.ts";
@@ -18,6 +19,8 @@ export interface BundleContent {
   /** Lists the tools that the build used, with their versions. */
   inputs: Record<string, string>;
   warnings: string[];
+  /** Only charts have these. */
+  harms?: readonly Harm[];
   /** This is set for a chart whose values differ between groups of sites. */
   variants?: readonly Variant[];
 }
@@ -132,6 +135,7 @@ function mergeParts(parts: readonly Part[]): BundleContent {
     faults: all.flatMap(({ faults }) => faults),
     inputs: Object.fromEntries(all.flatMap(({ inputs }) => Object.entries(inputs))),
     warnings: all.flatMap(({ warnings }) => warnings),
+    harms: all.flatMap(({ harms = [] }) => harms),
   };
 }
 

@@ -39,6 +39,7 @@ import { pruneImagesCommand } from "./images.ts";
 import { addInspectCommands } from "./inspect.ts";
 import { historyReader, pathInRepository } from "./open-folder.ts";
 import { addRenderCommand } from "./render.ts";
+import { bundleRevertCommand } from "./revert.ts";
 
 export function bundleCommand(context: CliContext): Command {
   const command = new Command("bundle");
@@ -130,7 +131,7 @@ export function bundleCommand(context: CliContext): Command {
       publishAndPrint(context, parseVersion(reference), options),
     );
   command.addCommand(bundleAddCommand(context)).addCommand(bundleRemoveCommand(context));
-  command.addCommand(pruneImagesCommand(context));
+  command.addCommand(bundleRevertCommand(context)).addCommand(pruneImagesCommand(context));
   command
     .command("schema")
     .description("print the JSON Schema of bundle.yaml, for editors")

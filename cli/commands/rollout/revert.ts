@@ -15,17 +15,23 @@ import { leftOutLines, runLine } from "./output.ts";
 
 type OtherRun = Pick<RunView, "id" | "rollout">;
 
+interface RevertPlan {
+  others: readonly OtherRun[];
+  /** These sites cannot roll back. */
+  stranded: readonly string[];
+}
+
 /**
- * Returns the other runs to revert, or null if the person declines. A deletion cannot be undone, so
- * a person in a terminal is asked. Scripts are only warned.
+ * Returns null if the person declines. A deletion cannot be undone, so a person in a terminal is
+ * asked. Scripts are only warned.
  */
 export async function planRevert(
   context: CliContext,
   client: HubClient,
   run: RunView,
   includesOthers: boolean,
-): Promise<readonly OtherRun[] | null> {
-  if (!includesOthers && !run.verbs.includes("revert")) return [];
+): Promise<RevertPlan | null> {
+  if (!includesOthers && !run.verbs.includes("revert")) return { others: [], stranded: [] };
   const { others = [], ...own } = await client.revertPreview(run);
   const included = includesOthers ? others : [];
   const previews = [own, ...(await Promise.all(included.map((other) => client.revertPreview(other))))];
@@ -34,15 +40,17 @@ export async function planRevert(
     ...previews.flatMap((preview, index) => revertWarnings(preview, (included[index - 1] ?? run).rollout)),
     ...keptVersionWarnings(run, own),
   ]);
-  if (own.sites === 0) context.printNotes("warning", leftOutLines(own.left));
+  const left = previews.flatMap((preview) => preview.left);
+  context.printNotes("warning", leftOutLines(left));
+  const plan = { others: included, stranded: left.map(({ site }) => site) };
   if (others.length > included.length) {
     context.printNotes("warning", [
       `other rollouts keep ${releaseName(run)}: ${otherRolloutsText(others)}. To revert them too, run ${bringsVersion(run) ? revertCommand(run) : command(`rollout revert ${run.rollout} --run ${run.id} --all-rollouts`)}`,
     ]);
   }
   if (previews.every(({ deletes, needed }) => (deletes ?? needed) === undefined) || context.isInteractive !== true)
-    return included;
-  return (await confirm(context, "Revert, and delete these objects?")) ? included : null;
+    return plan;
+  return (await confirm(context, "Revert, and delete these objects?")) ? plan : null;
 }
 
 function versionStays({ id, bundle, recordsOnly, keepsContent }: RunView): string[] {

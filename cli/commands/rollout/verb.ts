@@ -3,6 +3,7 @@ import type { VerbAnswer } from "../../../shared/api/verb.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
+import { strandedText } from "../../../shared/texts/revert-text.ts";
 import { REPEATED_REQUEST } from "../../../shared/texts/verb-effect.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
@@ -81,11 +82,12 @@ async function changeRun(
     context.printError("nothing was changed: the version stays stopped");
     return context.setExitCode(1);
   }
-  const others = verb === "revert" ? await planRevert(context, client, run, options.allRollouts === true) : [];
-  if (others === null) {
+  const revert = verb === "revert" ? await planRevert(context, client, run, options.allRollouts === true) : undefined;
+  if (revert === null) {
     context.printError("nothing was changed");
     return context.setExitCode(1);
   }
+  const { others = [], stranded = [] } = revert ?? {};
   const body = { reason, recordsOnly, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
   // The first rollout may have been reverted already, before the person learnt of the others.
   const isDone = others.length > 0 && (run.phase === "reverting" || run.phase === "reverted");
@@ -94,6 +96,9 @@ async function changeRun(
   if (wantsData(output)) context.printData(changed);
   else context.print(runLine(changed, context.now));
   await revertOthers(context, client, others, options);
+  if (stranded.length === 0) return;
+  context.printError(strandedText(stranded));
+  context.setExitCode(1);
 }
 
 /** Pauses or resumes those rollouts of an application whose last run allows it. */

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { AppError } from "../../../shared/errors.ts";
 import { isSecret, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
-import { checkMarksOfOtherTools } from "../../build/checks/other-tools.ts";
+import { checkMarksOfOtherTools, overwrittenObjects } from "../../build/checks/other-tools.ts";
 import { withDetails } from "../../error-details.ts";
 import { type Application, formatPlace } from "../application.ts";
 import { phasesOf, stageOf, waveOf, withoutWaves } from "../argo/sync-waves.ts";
@@ -223,10 +223,15 @@ function notesOnClusters(
 }
 
 function notesOnMarks(each: Installed): AppError[] {
-  return checkMarksOfOtherTools([asFile(each.object)]).warnings.map((warning) => {
+  const files = [asFile(each.object)];
+  const ignored = checkMarksOfOtherTools(files).warnings.map((warning) => {
     const [, message = warning, fix = ""] = /(`.* has no effect): (.*)/.exec(warning) ?? [];
     return gap("the effect of annotations", each, `the annotation ${message}`, fix);
   });
+  const refused = overwrittenObjects(files).map(({ message, fix }) =>
+    gap("the effect of annotations", each, `the annotation ${message}`, `before the first release, ${fix}`),
+  );
+  return [...ignored, ...refused];
 }
 
 function notesOn(application: Application, draft: Draft, divided: readonly string[]): AppError[] {

@@ -8,6 +8,7 @@ import { agentVersionOf, isAgentDeployment } from "../../../shared/kubernetes/ag
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { isAtLeast } from "../../../shared/semver.ts";
 import { warnOfNewerBundles, warnOfOldAgents } from "../../agents/old-agents.ts";
+import type { Harm } from "../../build/harms.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
 import { readHistory } from "../../git/bundle-history.ts";
 import type { Repository } from "../../git/repository.ts";
@@ -21,11 +22,11 @@ import { immutableChanges } from "./immutable-changes.ts";
 import { installerWarnings } from "./installer-warnings.ts";
 import { lossWarnings } from "./loss-warnings.ts";
 import { roomWarnings } from "./room-warnings.ts";
-import { stepWarnings } from "./step-warnings.ts";
+import { checkSteps } from "./step-warnings.ts";
 import { unseenChanges } from "./unseen-changes.ts";
 
-/** Names the workloads and the sites at which a version will not have its whole effect. */
-export async function warnOfLostEffects({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<void> {
+/** Warns of the sites at which a version will fail, and returns the harms that it would do. */
+export async function checkEffects({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<Harm[]> {
   const { name, built, before } = plan;
   const { minAgent, scope } = built.manifest;
   if (before !== null) {
@@ -36,8 +37,14 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
   }
   context.printNotes("warning", await missingValueWarnings(checkout.repository.folder, built.manifest));
   context.printNotes("warning", await hotfixWarnings(checkout, plan));
-  const upgrade = { before, after: plannedContent(plan), rollouts: plan.outdated };
-  context.printNotes("warning", await stepWarnings(context, checkout.repository, upgrade));
+  const upgrade = {
+    before,
+    after: plannedContent(plan),
+    rollouts: plan.outdated,
+    mayBeSkipped: plan.source.mayBeSkipped,
+  };
+  const { warnings, harms } = await checkSteps(context, checkout.repository, upgrade);
+  context.printNotes("warning", warnings);
   const isConcerned = async ({ id }: { id: string }): Promise<boolean> => {
     const record = await readSiteRecord(join(checkout.repository.folder, "sites", `${id}.json`)).catch(() => null);
     if (record === null || !matchesAnyPattern(record.bundles, name)) return false;
@@ -50,6 +57,7 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
   // The hub serves no agent that is older than `OLDEST_AGENT`, so most releases need not ask it.
   if (minAgent !== undefined && !isAtLeast(OLDEST_AGENT, minAgent))
     await warnOfOldAgents(context, { needed: minAgent, isConcerned });
+  return harms;
 }
 
 async function versionBefore(repository: Repository, { name, prev }: BundleManifest): Promise<VersionContent | null> {

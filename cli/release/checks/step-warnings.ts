@@ -1,11 +1,13 @@
 /** A site that was offline skips versions, unless `from` makes it take them as steps. */
+
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
+import { compareVersionOrder, type LabelSelector } from "../../../shared/documents/schema-types.ts";
 import { isJob, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { phaseOf } from "../../../shared/kubernetes/object-selector.ts";
 import { compareVersions, type NumberedVersion } from "../../../shared/version-order.ts";
 import { askHub } from "../../agents/ask-hub.ts";
+import type { Harm } from "../../build/harms.ts";
 import type { CliContext } from "../../context.ts";
 import { readHistory, versionOrder } from "../../git/bundle-history.ts";
 import type { Repository } from "../../git/repository.ts";
@@ -21,23 +23,25 @@ export interface Upgrade {
   /** Its manifest has the name and the place in the history that the version gets. */
   after: BundleVersion;
   rollouts: readonly { name: string; sites: LabelSelector }[];
+  /** Is true if bundle.yaml has `from: any`, because each version migrates from all earlier ones. */
+  mayBeSkipped: boolean;
 }
 
 /** Names the sites that need steps to the version, and those that would skip a migration. */
-export async function stepWarnings(
+export async function checkSteps(
   context: CliContext,
   repository: Repository,
-  { before, after, rollouts }: Upgrade,
-): Promise<string[]> {
+  { before, after, rollouts, mayBeSkipped }: Upgrade,
+): Promise<{ warnings: string[]; harms: Harm[] }> {
   const { name, version, from, remove } = after.manifest;
-  if (before === null) return [];
+  if (before === null) return { warnings: [], harms: [] };
   const target = { bundle: name, version, pair: versionOrder(after.manifest), from };
-  const migrating = (remove === true ? [] : (await readHistory(repository, name)).versions)
+  const migrating = (remove === true || mayBeSkipped ? [] : (await readHistory(repository, name)).versions)
     .filter(({ manifest }) => mayDropMigration(manifest, after.manifest))
     .map(({ manifest }) => ({ version: manifest.version, pair: versionOrder(manifest) }))
     .filter((each) => each.version !== version && compareVersions(each, target) < 0)
     .toSorted(compareVersions);
-  if (from === undefined && migrating.length === 0) return [];
+  if (from === undefined && migrating.length === 0) return { warnings: [], harms: [] };
   const jobsOf = new Map<string, string[]>();
   const readJobs = async (versions: readonly NumberedVersion[]): Promise<string[]> => {
     for (const each of versions)
@@ -50,8 +54,12 @@ export async function stepWarnings(
   const fleet = await askHub(context, (hub) => hub.fleet(name));
   if (fleet === false) {
     const last = { version: before.manifest.version, pair: versionOrder(before.manifest) };
-    const jobs = await readJobs(migrating.filter((each) => from === undefined && compareVersions(each, last) >= 0));
-    return jobs.map((job) => skipWarning(version, job, "a site that has missed that version", firstWith(job)));
+    const recent = migrating.filter((each) => compareVersions(each, last) >= 0);
+    const jobs = (await readJobs(recent.length > 0 ? migrating : [])).filter(
+      (job) => recent.some(has(job)) && (from === undefined || compareVersionOrder(from, firstWith(job).pair) < 0),
+    );
+    const sites = "a site that has missed that version";
+    return { warnings: [], harms: jobs.map((job) => skippedMigration(version, job, sites, firstWith(job))) };
   }
   const paths = rollouts.flatMap((rollout) => {
     const selected = fleet.sites.filter(({ labels, barred }) => !barred && matchesLabels(rollout.sites, labels));
@@ -62,9 +70,9 @@ export async function stepWarnings(
   // A site that is up to date has run all Jobs, so most releases read no earlier content.
   const skipped = (await readJobs(migrating.some(isMissed) ? migrating : [])).flatMap((job) => {
     const skipping = paths.filter((site) => wouldSkip(site, firstWith(job), has(job)));
-    return skipping.length === 0 ? [] : skipWarning(version, job, nameSitesOf(skipping), firstWith(job));
+    return skipping.length === 0 ? [] : skippedMigration(version, job, nameSitesOf(skipping), firstWith(job));
   });
-  return [...stepLines(version, paths, fleet), ...skipped];
+  return { warnings: stepLines(version, paths, fleet), harms: skipped };
 }
 
 /** The name of a file has the kind and name of its object, so this needs no content. */
@@ -96,6 +104,11 @@ function droppedJobs(earlier: BundleVersion, later: BundleVersion): string[] {
   });
 }
 
-function skipWarning(version: string, job: string, sites: string, { version: first }: { version: string }): string {
-  return `${version} drops ${job}, a migration of ${first}, so ${sites} would never run it. Add \`from: ${first}\` to bundle.yaml, or roll ${first} out there first`;
+function skippedMigration(version: string, job: string, sites: string, { version: first }: NumberedVersion): Harm {
+  return {
+    kind: "skipped-migration",
+    subject: job.split(" ").at(-1) ?? job,
+    message: `${version} drops ${job}, a migration of ${first}, so ${sites} would never run it`,
+    fix: `add \`from: ${first}\` to bundle.yaml, or \`from: any\` if each version migrates from all earlier ones`,
+  };
 }

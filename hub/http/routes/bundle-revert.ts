@@ -5,8 +5,7 @@ import {
   bundleRevertView,
 } from "../../../shared/api/bundle-revert.ts";
 import { choicesProblem } from "../../../shared/texts/revert-text.ts";
-import { gitCommandAfterRevert } from "../../views/bundles/revert-in-git.ts";
-import type { HubPort } from "../../views/snapshot.ts";
+import { sourceRevertCommand } from "../../../shared/texts/source-revert.ts";
 import { type ApiRoute, commandRoute, readRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
 
@@ -18,8 +17,7 @@ const PREVIEW = readRoute({
   summary: "What each site would run after a revert of the bundle",
   query: bundleRevertQuery,
   answer: bundleRevertView,
-  handle: ({ seen: { hub }, parameters: { name }, query: { to } }) =>
-    viewOf(hub.previewRevert({ bundle: name, to }), hub),
+  handle: ({ seen: { hub }, parameters: { name }, query: { to } }) => viewOf(hub.previewRevert({ bundle: name, to })),
 });
 
 const REVERT = commandRoute({
@@ -38,7 +36,7 @@ const REVERT = commandRoute({
     who,
     origin,
   }) => {
-    const view = viewOf(await hub.revert({ bundle, to, who, reason, origin }), hub);
+    const view = viewOf(await hub.revert({ bundle, to, who, reason, origin }));
     if (view.choices !== undefined) {
       const { message, fix } = choicesProblem(view);
       return problemResponse("conflict", message, { fix });
@@ -50,6 +48,6 @@ const REVERT = commandRoute({
 
 export const BUNDLE_REVERT_ROUTES: readonly ApiRoute[] = [PREVIEW, REVERT];
 
-function viewOf(preview: Omit<BundleRevertView, "git">, hub: HubPort): BundleRevertView {
-  return { ...preview, git: gitCommandAfterRevert(preview, hub.read()) };
+function viewOf(preview: Omit<BundleRevertView, "git">): BundleRevertView {
+  return { ...preview, git: sourceRevertCommand(preview) };
 }

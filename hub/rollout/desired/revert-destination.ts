@@ -25,7 +25,7 @@ import { isAutomatic, isWhollyReverted, type Run } from "../model/run.ts";
 import { rolloutOf, runNumber } from "../model/run-id.ts";
 import type { Wait } from "../model/wait.ts";
 import { revertFactsOf } from "../status/revert-facts.ts";
-import { recordAfterRevert } from "./kept-values.ts";
+import { recordAfterRevert, whyNewestIsRefused } from "./kept-values.ts";
 import { isOriginOf, isPastRemoval, selects } from "./membership.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 
@@ -280,15 +280,17 @@ function rollbackToCommit(
   }
   const mayGoDown = isByPerson(from) || contentOf(from.target.digest, facts.hub)?.noReturn !== true;
   const destination = { kind: "rollback", target, isMigrated: migration !== undefined, mayGoDown } as const;
-  if (from.revert?.keepsValuesSince !== undefined && !isCommitted) {
-    const { record, ...refused } = recordAfterRevert(commits.slice(index), from, target, site, facts);
-    if (record !== null) return { ...destination, record, ...refused };
-    const why = `${target.version} refuses its values (${refused.refusal}); correct its site record, or release a fix`;
-    return { kind: "stays", code: "record", why };
-  }
   // Every agent keeps the records of its last two commits.
-  const { record = member.record } = commits.slice(-2).some((kept) => kept.record === commit.record) ? commit : {};
-  return { ...destination, record: usableRecord(record, from.id, target, site) };
+  const { record: own = member.record } = commits.slice(-2).some((kept) => kept.record === commit.record) ? commit : {};
+  const usual = usableRecord(own, from.id, target, site);
+  // Whichever command has asked for the rollback, a value must not keep the site on the version.
+  const isRefused = usual === member.record && whyNewestIsRefused(target, site, facts) !== null;
+  if (isCommitted || (from.revert?.keepsValuesSince === undefined && !isRefused))
+    return { ...destination, record: usual };
+  const { record, ...refused } = recordAfterRevert(commits.slice(index), from, target, site, facts);
+  if (record !== null) return { ...destination, record, ...refused };
+  const why = `${target.version} refuses its values (${refused.refusal}); correct its site record, or release a fix`;
+  return { kind: "stays", code: "record", why };
 }
 
 /**

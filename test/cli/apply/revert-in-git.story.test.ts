@@ -1,7 +1,5 @@
-/** Types the Git command with which `skerry revert` ends, and merges its commit. */
-import { execSync } from "node:child_process";
+/** Types the command with which `skerry revert` ends, and merges its commit. */
 import { expect, test } from "vitest";
-import { revertInGit } from "../../../cli/inspect/revert-in-git.ts";
 import type { Clone } from "../../lab/git/pull-requests.ts";
 import { configMap, useBuildTools } from "../build/chart-fleet.ts";
 import { addHotfix, greeting, replicas, SOURCE, splitRollout, TILL, team } from "./team.ts";
@@ -13,13 +11,10 @@ const dish = (name: string) => (clone: Clone) => clone.write(MENU, configMap(`di
 
 async function typeAndMerge({ host, ship }: Awaited<ReturnType<typeof team>>, to: string, versions: string[]) {
   const clone = host.clone("--no-local");
-  const { command = "", sharedFiles } = (await revertInGit(clone.folder, { bundle: "pos", to, versions })) ?? {};
-  clone.git("config", "user.name", "Developer");
-  clone.git("config", "user.email", "developer@example.com");
-  execSync(command, { cwd: clone.folder });
-  clone.git("push", "--quiet", "origin", "HEAD:refs/heads/revert");
+  const { code, text } = await clone.skerry("bundle", "revert", "pos", ...versions, "--to", to, "--branch", "revert");
+  expect(code, text).toBe(0);
   await ship("revert");
-  return sharedFiles;
+  return /restores (.*), which other/.exec(text)?.slice(1) ?? [];
 }
 
 test("the command takes two versions out of main, of which one has changed only a shared file", async () => {
@@ -60,4 +55,32 @@ test("the command deletes the folder of a hotfix", async () => {
   await typeAndMerge(made, "1.4.2", ["1.4.3-hotfix.1"]);
   expect(made.host.origin.git("ls-tree", "--name-only", "main:bundles")).toBe("pos");
   expect(made.versionIn()).toBe("1.4.2");
+});
+
+test("the command keeps uncommitted work, a later commit, and an age as the floor", async () => {
+  const { host, ship } = await team();
+  await ship((clone) => [greeting("bad")(clone), clone.edit(SOURCE, /$/, "floor: 60d\n")]);
+  host.merge(host.open(replicas(7)));
+  const clone = host.clone();
+  const revert = () => clone.skerry("bundle", "revert", "pos", "1.4.3", "--to", "1.4.2");
+  clone.edit(TILL, /^/, "# My fix.\n");
+  const work = clone.read(TILL);
+  expect(await revert()).toMatchObject({ code: 1, text: expect.stringContaining("uncommitted changes") });
+  expect(clone.read(TILL)).toBe(work);
+
+  clone.git("stash");
+  expect(await revert()).toMatchObject({ code: 0 });
+  expect(clone.git("show", `HEAD:${TILL}`)).toMatch(/replicas: 7.*greeting: "yes"/s);
+  expect(clone.git("show", `HEAD:${SOURCE}`)).toContain("floor: 60d");
+});
+
+test("the command takes a version out that was published before the hotfix to which the sites return", async () => {
+  const made = await team();
+  await made.ship((clone) => splitRollout(clone, "staging"));
+  await made.ship((clone) => [replicas(7)(clone), clone.edit(SOURCE, "1.4.2", "1.5.0")]);
+  await made.ship((clone) => addHotfix(clone));
+
+  await typeAndMerge(made, "1.4.3-hotfix.1", ["1.5.0"]);
+  expect(made.fleet.pushed("main", TILL)).toContain("replicas: 2");
+  expect(made.fleet.pushed("main", "bundles/pos-hotfix/manifests/till.yaml")).toContain("fixed");
 });

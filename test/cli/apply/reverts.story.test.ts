@@ -183,8 +183,8 @@ test("one promotion for two rollouts shows its difference once", async () => {
   expect(text.match(/\/spec\/replicas/g), text).toHaveLength(1);
 });
 
-test("content that was taken back stays back, and a version that still has its change warns", async () => {
-  const { host, ship, key, versionIn } = await team();
+test("content that was taken back stays back, and a version that still has its change is refused", async () => {
+  const { host, ship, apply, key, versionIn } = await team();
   await ship(greeting("bad"));
   host.merge(host.open((clone) => clone.edit("rollouts/pos.yaml", "1.4.3", "1.4.2")));
   expect((await ship((clone) => clone.edit(TILL, /^/, "# The till.\n"))).text).toContain("stays at 1.4.2");
@@ -199,8 +199,14 @@ test("content that was taken back stays back, and a version that still has its c
   );
   const warning = "pos 1.4.4 still has a change of 1.4.3, which was reverted: v1 ConfigMap shop/till /data/greeting";
   replicas(3)(laptop);
-  expect((await laptop.skerry("release", "pos", "--dry-run")).text).toContain(warning);
-  expect((await ship(replicas(3))).text).toContain(warning);
+  const refused = { code: 1, text: expect.stringContaining(warning) };
+  expect(await laptop.skerry("release", "pos", ...key("ada"))).toMatchObject(refused);
+  const branch = host.open(replicas(3));
+  expect(await host.check(branch)).toMatchObject(refused);
+  host.merge(branch);
+  expect(await apply("ada", 1)).toContain(warning);
+  expect(versionIn()).toBe("1.4.2");
+  await ship((clone) => clone.edit(SOURCE, /$/, "accept: [reverted:1.4.3]\n"));
   expect(versionIn()).toBe("1.4.4");
 });
 

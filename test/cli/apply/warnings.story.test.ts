@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Clone } from "../../lab/git/pull-requests.ts";
 import { ONE_SIGNER } from "../release/release-fleet.ts";
-import { replicas, rolloutYaml, SOURCE_YAML, splitRollout, TILL, team } from "./team.ts";
+import { replicas, rolloutYaml, SOURCE, SOURCE_YAML, splitRollout, TILL, team } from "./team.ts";
 
 const ROLLOUT = "rollouts/pos.yaml";
 /** The build warns that this annotation of Flux has no effect. */
@@ -15,10 +15,10 @@ test("a warning is at the top of the comment only if the pull request causes it"
   const device = "$&\n          resources: { limits: { example.com/printer: 1 } }";
   await ship((clone) => [marked("ssa", "merge")(clone), clone.edit(TILL, /image: .*/, device)]);
   const { markdown } = await host.check(
-    host.open((clone) => [clone.edit(TILL, "till:1.4.2", "till:1.5.0"), marked("reconcile", "disabled")(clone)]),
+    host.open((clone) => [clone.edit(TILL, "till:1.4.2", "till:1.5.0"), marked("force", "enabled")(clone)]),
   );
   const [top = "", folded] = markdown.split("<details>");
-  expect(top.match(/^(?:warning|reminder|not checked): .*/gm)).toEqual([expect.stringContaining("reconcile")]);
+  expect(top.match(/^(?:warning|reminder|not checked): .*/gm)).toEqual([expect.stringContaining("force")]);
   expect(folded).toMatch(/reminder: .*starts a new Pod.*reminder: .*shop\/ssa.*not checked/s);
 });
 
@@ -51,7 +51,7 @@ test("the plan names the sites that no rollout file selects any more", async () 
   expect(await plan((clone) => clone.git("rm", "rollouts/staging.yaml"))).toContain("no longer selects s-1,");
 });
 
-test("the plan of a promotion warns if it passes over a migration", async () => {
+test("the plan of a promotion fails if it passes over a migration", async () => {
   const { host, ship } = await team(ONE_SIGNER.replace('"*.apps"', '"*.apps", "*.batch"'));
   const job = (name: string) => (clone: Clone) => {
     const pod = `{ restartPolicy: Never, containers: [{ name: main, image: "db:1@sha256:${"ab".repeat(32)}" }] }`;
@@ -61,9 +61,12 @@ test("the plan of a promotion warns if it passes over a migration", async () => 
   const promotion = async (version: string) =>
     (await host.check(host.open((clone) => clone.edit(ROLLOUT, "1.4.2", version)))).text;
   await ship((clone) => [splitRollout(clone, "staging"), job("migrate-prices")(clone)]);
-  await ship(job("warm-cache"));
+  const accept = "accept: [skipped-migration:shop/migrate-prices]\n";
+  await ship((clone) => [job("warm-cache")(clone), clone.edit(SOURCE, /$/, accept)]);
+  expect(await promotion("1.4.4")).not.toContain("never run");
+  await ship((clone) => clone.edit(SOURCE, accept, ""));
   expect(await promotion("1.4.3")).not.toContain("never run");
-  expect(await promotion("1.4.4")).toMatch(/warning: 1.4.4 drops .*migrate-prices, a migration of 1.4.3/);
+  expect(await promotion("1.4.4")).toMatch(/error: policy: 1.4.4 drops .*migrate-prices, a migration of 1.4.3/);
 });
 
 test("the plans of a version and of its promotion warn of losses, also in another bundle", async () => {
@@ -99,14 +102,15 @@ test("the plans of a version and of its promotion warn of losses, also in anothe
   expect((await host.check(host.open((clone) => clone.edit(ROLLOUT, "1.4.3", "1.4.4")))).text).toMatch(loss);
 });
 
-test("a release prints a long addition as one line with its command, and its warnings last", async () => {
+test("a release prints a long addition as one line with its command, and then its warnings, before it commits", async () => {
   const { host, key } = await team();
   const laptop = host.job();
   marked("ssa", "merge")(laptop);
   const keys = Array.from({ length: 500 }, (_, at) => `key${at}: text`);
   laptop.edit(TILL, '"yes" }', `"yes", menu: "${keys.join("\\n")}" }`);
   const lines = (await laptop.skerry("release", "pos", ...key("ada"))).text.split("\n");
-  expect([lines.length < 50, lines.at(-1)]).toEqual([true, expect.stringMatching(/^warning: /)]);
+  const committed = lines.findIndex((line) => line.startsWith("committed "));
+  expect([lines.length < 50, lines[committed - 1]]).toEqual([true, expect.stringMatching(/^warning: /)]);
   const [, command = ""] = /\+ \(\d+ lines, which `skerry (.*)` shows\)/.exec(lines.join("\n")) ?? [];
   expect((await laptop.skerry(...command.split(" "))).text).toContain("key499");
 });

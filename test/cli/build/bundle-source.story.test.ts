@@ -127,12 +127,12 @@ describe("unencrypted Secrets", () => {
     expect(err).toEqual([]);
   });
 
-  test("unused names and private keys in ConfigMaps give warnings", async () => {
+  test("an unused name gives a warning, and a private key in a ConfigMap is refused", async () => {
     const key = TILL_YAML.replace('greeting: "yes"', 'tls.key: "-----BEGIN RSA PRIVATE KEY-----\\n"');
     const { err } = await build("plainSecrets: [tls]\n", till(key));
     expect(err).toEqual([
       "warning: bundles/pos/bundle.yaml:6 /plainSecrets/0: no unencrypted Secret has the name tls",
-      expect.stringMatching(/^warning: bundles\/pos\/manifests\/till\.yaml:19: a private key in a ConfigMap/),
+      expect.stringMatching(/^policy: a private key in a ConfigMap .*bundles\/pos\/manifests\/till\.yaml:19/),
     ]);
   });
 });

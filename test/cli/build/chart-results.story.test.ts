@@ -47,6 +47,15 @@ describe("a template", () => {
     expect(err[0]).toContain(words);
   });
 
+  test.each([
+    ["IsInstall", "only for an installation, but sites would run it again"],
+    ["IsUpgrade", "only for an upgrade, so no site would run it"],
+  ])("with a Job under %s is refused", async (condition, words) => {
+    const template = `${configMap("a: b")}\n---\n{{ if .Release.${condition} }}\n${job("name: setup")}\n{{ end }}`;
+    const { code, err } = await build(chart(template, "{}"));
+    expect([code, err.at(-1)]).toEqual([1, expect.stringMatching(`${words}.*--accept install-job:Job/setup`)]);
+  });
+
   test("gives none for these words in comments, texts, values and notes", async () => {
     const data = `a: lookup {{/* don't "lookup */}}{{ "}} lookup" }} {{ .Values.lookup }} {{ $now := 1 }}`;
     const files = { ...chart(configMap(data), "lookup: 1"), "chart/templates/NOTES.txt": "{{ .Release.IsInstall }}" };

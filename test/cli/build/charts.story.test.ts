@@ -227,7 +227,7 @@ test("a variable that a secretGenerator encodes is named", async () => {
     "kustomization.yaml":
       'namespace: shop\nsecretGenerator: [{ name: db, literals: ["user=${STORE}"], options: { disableNameSuffixHash: true } }]\n',
   });
-  expect(err[0]).toMatch(/^warning: .*\/data\/user: `\$\{STORE\}` stays as text, because this value is in base64/);
+  expect(err[0]).toMatch(/^policy: `\$\{STORE\}` stays as text, because this value is in base64 .*\/data\/user/);
 });
 
 describe("what SOPS encrypted", () => {

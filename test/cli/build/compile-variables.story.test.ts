@@ -28,7 +28,7 @@ function rendered(data: Json, variables = VARIABLES) {
 
 function renderedFile(path: string, text: string, variables = VARIABLES) {
   const { files } = readManifests([{ path, text }]);
-  const { files: written, warnings, ...policy } = compileVariables(files, variables, [], typeOf);
+  const { files: written, warnings, harms, ...policy } = compileVariables(files, variables, [], typeOf);
   const values = resolveVariables("pos", policy.variables, { id: "s-1", labels: {}, values: {} }, {});
   const [file] = written;
   const parsed = JSON.parse(Buffer.from(file?.bytes ?? []).toString()) as KubeObject;
@@ -39,7 +39,7 @@ function renderedFile(path: string, text: string, variables = VARIABLES) {
       return String(error);
     }
   });
-  return { old, now, policy, warnings };
+  return { old, now, policy, warnings, harms };
 }
 
 test.each<[string, Json]>([
@@ -110,19 +110,20 @@ test("a key with `${` stays as it is, and needs a newer agent", () => {
 
 test.each([
   ["${REGION:=north}", "variables have no operators: write `${REGION}`, and set `default` of REGION under variables"],
-  ["${region}", "did you mean `${REGION}`?"],
-  ["${ REGION }", "did you mean `${REGION}`?"],
-  ["${REGOIN}", "did you mean `${REGION}`?"],
-])("%s gives a warning, unless it is written with `$$`", (text, words) => {
-  const { now, warnings } = rendered([text]);
+  ["${region}", "you may mean `${REGION}`"],
+  ["${ REGION }", "you may mean `${REGION}`"],
+  ["${#REGION}", "variables have no operators"],
+  ["${REGOIN}", "you may mean `${REGION}`"],
+])("%s is refused, unless it is written with `$$`", (text, words) => {
+  const { now, harms } = rendered([text]);
   expect(now).toEqual([text]);
-  expect(warnings).toEqual([expect.stringMatching(/^till\.json:1: /)]);
-  expect(warnings[0]).toContain(words);
-  expect(rendered([`$${text}`])).toMatchObject({ now: [text], warnings: [] });
+  expect(harms).toMatchObject([{ kind: "unreplaced-variable", where: "till.json:1" }]);
+  expect(`${harms[0]?.message}: ${harms[0]?.fix}`).toContain(words);
+  expect(rendered([`$${text}`])).toMatchObject({ now: [text], warnings: [], harms: [] });
 });
 
 test.each(["${HOME}", "${1}", "${PORTAL_URL}", "${HOST}", "${SOURCE:-/data}", "${}"])("%s gives no warning", (text) => {
-  expect(rendered([text])).toMatchObject({ now: [text], warnings: [] });
+  expect(rendered([text])).toMatchObject({ now: [text], warnings: [], harms: [] });
 });
 
 test.each([

@@ -3,7 +3,7 @@ import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { claim, definition, statefulSet, volumes } from "../../agent/reconcile/recovery.ts";
 import { BUNDLE_YAML, buildAndSign, fleetFixture, ROOT_YAML } from "../fleet-fixture.ts";
 
-test("a build warns about the loss of data, and about a storage version that cannot go back", async () => {
+test("a build warns about the loss of data, and refuses a storage version that cannot go back", async () => {
   const fleet = await fleetFixture(ROOT_YAML.replace('"*.apps"', "CustomResourceDefinition.apiextensions.k8s.io"));
   onTestFinished(() => fleet.remove());
   const build = async (version: string, rules: string, objects: KubeObject[]): Promise<string[]> => {
@@ -23,7 +23,7 @@ test("a build warns about the loss of data, and about a storage version that can
   expect(await build("2.0.0", recreate, [...data, definition("example.com", "v1beta1", "v1")])).toEqual([
     expect.stringMatching(/till.yaml:1.*sites use Retain unless prune.allow has \{ kind: StatefulSet, name: db \}/),
     expect.stringMatching(/till.yaml:3.*`recreate` loses the data of this object/),
-    expect.stringMatching(/till.yaml:5.*1.0.0 does not have the storage version v1,/),
+    expect.stringMatching(/^policy: 1.0.0 does not have the storage version v1,.*till.yaml:5/),
   ]);
   const allow = `${recreate}\nprune: { allow: [{ kind: PersistentVolumeClaim }] }`;
   expect(await build("2.0.1", allow, [...data, definition("example.com", "v1", "v1beta1")])).toEqual([]);

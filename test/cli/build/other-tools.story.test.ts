@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { checkMarksOfOtherTools } from "../../../cli/build/checks/other-tools.ts";
+import { checkMarksOfOtherTools, overwrittenObjects } from "../../../cli/build/checks/other-tools.ts";
 import { readManifests } from "../../../cli/build/content/manifests.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { fleetFixture } from "../fleet-fixture.ts";
@@ -32,10 +32,14 @@ it.each([
   ["argocd.argoproj.io/hook: PreSync", "`phases`"],
   ['argocd.argoproj.io/sync-options: "Force=true,Replace=true"', "`recreate`"],
   ["kustomize.toolkit.fluxcd.io/force: Enabled", "`recreate`"],
-  ["kustomize.toolkit.fluxcd.io/ssa: IfNotPresent", "`drift.ignore`"],
-  ["kustomize.toolkit.fluxcd.io/reconcile: disabled", "remove it"],
+  ["kustomize.toolkit.fluxcd.io/ssa: Merge", "`drift.ignore`"],
 ])("warns about %s", (mark, advice) => {
   expect(findings(mark)).toEqual([expect.stringMatching(new RegExp(`^m\\.yaml:1 .* has no effect: .*${advice}`))]);
+});
+
+it.each(["ssa: IfNotPresent", "ssa: Ignore", "reconcile: disabled"])("refuses Flux's %s", (mark) => {
+  const { files } = readManifests([{ path: "m.yaml", text: marked(`kustomize.toolkit.fluxcd.io/${mark}`) }]);
+  expect(overwrittenObjects(files)).toMatchObject([{ kind: "overwritten-object", subject: "ConfigMap/shop/a0" }]);
 });
 
 it("warns once for each mark, and not about marks that change nothing", () => {

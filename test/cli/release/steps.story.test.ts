@@ -25,7 +25,7 @@ async function hubWithLateSite(): Promise<ShopLab> {
   return lab;
 }
 
-test("release warns if a late site would skip a migration, and names its step once `from` is set", async () => {
+test("release refuses if a late site would skip a migration, and names its step once `from` is set", async () => {
   const fleet = await releaseFleet(ONE_SIGNER.replace('"*.apps"', '"*.apps", "*.batch"'));
   await addSites(fleet, { "s-4": "role: store" });
   await fleet.ok("release", "pos", "--version", "1.0.0", ...ADA);
@@ -43,14 +43,17 @@ test("release warns if a late site would skip a migration, and names its step on
     const err: string[] = [];
     const output = { print: (line: string) => printed.push(line), printError: (line: string) => err.push(line) };
     const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
-    expect(await runSkerry(["release", "pos", "--version", "1.2.0", "--dry-run"], environment), err.join("\n")).toBe(0);
+    const code = await runSkerry(["release", "pos", "--version", "1.2.0", "--dry-run"], environment);
+    expect(code, err.join("\n")).toBe(err.some((line) => line.includes("would never run it")) ? 1 : 0);
     return err.filter((line) => line.includes("from"));
   };
 
   expect(await warnings("")).toEqual([
-    expect.stringMatching(/1\.2\.0 drops .*migrate-to-1-1.* so s-4 would never run it\. Add `from: 1\.1\.0`/),
+    expect.stringMatching(/1\.2\.0 drops .*migrate-to-1-1.* so s-4 would never run it .* add `from: 1\.1\.0`/),
   ]);
   expect(await warnings("", {})).toEqual([expect.stringContaining("a site that has missed that version would never")]);
+  expect(await warnings("from: 1.0.0\n", {})).toEqual([expect.stringContaining("would never run it")]);
+  expect([await warnings("from: any\n"), await warnings("from: 1.1.0\n", {})]).toEqual([[], []]);
   expect(await warnings("from: 1.1.0\n")).toEqual([expect.stringContaining("s-4 will first get 1.1.0")]);
   expect(printed.join("\n")).toContain('/from: (none) -> "1.1.0"');
   await lab.reconnect("s-4");

@@ -96,7 +96,7 @@ export class Week {
     const { keepsPause } = await this.#shops.lastRun("pos");
     this.#nextVersion();
     const text = await this.#type("skerry release pos");
-    if (keepsPause) expect(text).toContain("ends that pause");
+    if (keepsPause) expect(text).toContain("the pause stays");
     await this.#followAdvice(text);
   }
 

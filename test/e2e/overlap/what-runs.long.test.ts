@@ -108,18 +108,21 @@ test.each(ROWS.map((row, index) => ({ ...row, index })))(
   600_000,
 );
 
-test("after the Git command of a revert, the next release lacks the bad change", async () => {
+test("after a revert, a release is refused until the bad change has left main", async () => {
   pos = "pos-in-git";
   await shops.install(pos, "old");
   await play("complete 1.0.1");
-  const [command] = /git restore .*/.exec(await shops.operator.must(`skerry revert ${pos} --reason bad`)) ?? [];
-  await type(`${command} && git push`);
-  await type(`sed -i s/usual/other/ bundles/${pos}/bundle.yaml && skerry release ${pos}`);
+  const [command] =
+    /skerry bundle revert .*/.exec(await shops.operator.must(`skerry revert ${pos} --reason bad`)) ?? [];
+  await type(`sed -i s/usual/other/ bundles/${pos}/bundle.yaml`);
+  expect(await shops.operator.must(`! skerry release ${pos} 2>&1`)).toContain("--accept reverted:1.0.1");
+  await type(`${command} --push`);
+  await type(`skerry release ${pos}`);
   await shops.finishRun(pos);
   await waitFor(async () => expect(await shops.till(pos, shop)).toMatchObject({ version: "1.0.0", printer: "other" }));
 }, 600_000);
 
-test("a release says that it ends a person's pause, and is silent about that of another bundle", async () => {
+test("a release says that it keeps a person's pause, and is silent about that of another bundle", async () => {
   const release = (bundle: string): Promise<string> => {
     shops.edit(bundle, "1.0.2");
     return shops.operator.must(`skerry release ${bundle}`);
@@ -128,6 +131,6 @@ test("a release says that it ends a person's pause, and is silent about that of 
   pos = "pos-paused";
   await shops.install(pos, "old");
   await play("While the run of 1.0.1 is paused");
-  expect(await release("next-door")).not.toContain("ends that pause");
-  expect(await release(pos)).toContain("ends that pause");
+  expect(await release("next-door")).not.toContain("the pause stays");
+  expect(await release(pos)).toContain("the pause stays");
 }, 600_000);
