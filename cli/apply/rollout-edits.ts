@@ -18,7 +18,7 @@ import { allVersions, type BundleHistory, readHistory, readNewestManifests } fro
 import { gitText } from "../git/run-git.ts";
 import { weighted } from "../inspect/field-changes.ts";
 import { findVersion } from "../inspect/versions.ts";
-import { lossWarnings } from "../release/checks/loss-warnings.ts";
+import { checkLosses } from "../release/checks/loss-warnings.ts";
 import { checkSteps } from "../release/checks/step-warnings.ts";
 import { describeVersion, stopSentence } from "../release/describe-version.ts";
 import { bundleRule } from "../release/review-release.ts";
@@ -218,9 +218,11 @@ export async function versionStep(
   for (const warning of steps?.warnings ?? []) comparison.notice(isSameTask ? "reminder" : "warning", [file], warning);
   const isPromotion = !isRollback && atBase !== null && from !== spec.version;
   const acceptance = { file, names: sources.flatMap((each) => each.acceptance.names) };
-  if (isPromotion) refuseHarms(steps?.harms ?? [], acceptance);
-  for (const warning of before && isPromotion ? await lossWarnings(signing.checkout.repository, before, after) : [])
-    comparison.notice("warning", [file], warning);
+  if (isPromotion && before !== null) {
+    const losses = await checkLosses(signing.checkout.repository, before, after);
+    for (const warning of losses.warnings) comparison.notice("warning", [file], warning);
+    refuseHarms([...(steps?.harms ?? []), ...losses.harms], acceptance);
+  }
   const move = {
     before,
     after,

@@ -218,7 +218,7 @@ export interface BundleSource {
   rerunOnSecretChange: Readonly<Record<string, boolean>>;
   floor: string;
   from: string | undefined;
-  /** Is true for `from: any`, which says that a site may skip the migrations of earlier versions. */
+  /** Is true for `from: any`, with which a site may skip the migrations of earlier versions. */
   mayBeSkipped: boolean;
   /** The default is the epoch of the delegation. */
   epoch: number | undefined;

@@ -12,6 +12,7 @@ import { combineErrors } from "./error-list.ts";
 /** The manual has a row for each kind. */
 export const HARM_KINDS = [
   "install-job",
+  "loss",
   "missing-platform",
   "overwritten-object",
   "private-key",
@@ -20,6 +21,7 @@ export const HARM_KINDS = [
   "storage-version",
   "unreplaced-variable",
   "unsafe-move",
+  "unseen-change",
   "unseen-helm-release",
 ] as const;
 

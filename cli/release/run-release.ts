@@ -25,6 +25,7 @@ import { mayFetch } from "../lock/update-repositories.ts";
 import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { publishToMirror } from "../publish/publish-to-mirror.ts";
+import type { RecordChange } from "../records/change-records.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { writeJournaled } from "../sign/signed-files.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
@@ -42,6 +43,7 @@ import {
   reviewRelease,
   rootFilesOf,
 } from "./review-release.ts";
+import { planCorrections, signCorrections } from "./sign-corrections.ts";
 import { buildToSign, collectSignatures } from "./signatures/next-signer.ts";
 import { readWaitingVersion, requireCommitted, writeWaitingVersion } from "./signatures/waiting-version.ts";
 import { requireReviewedContent, requireUnchangedFiles } from "./versions/committed-content.ts";
@@ -58,11 +60,18 @@ export async function release(
   compareValues?: CompareValues,
 ): Promise<ReleasePlan> {
   const { context, checkout } = signing;
-  const { plan, review } = await withWarningsLast(signing, (quiet) => prepare(quiet, request, mirror, compareValues));
+  const {
+    plan,
+    review,
+    corrections = [],
+  } = await withWarningsLast(signing, (quiet) => prepare(quiet, request, mirror, compareValues));
   if (review === null || signing.dryRun) return plan;
   const order = { command: commandOf(request), verb: request.remove ? "Remove" : "Release", mirror } as const;
   if (signing.publishes === "nothing") await proposeRelease(signing, plan, review, order);
-  else await signRelease(signing, plan, review, order);
+  else {
+    await signCorrections(signing, corrections, order.command);
+    await signRelease(signing, plan, review, order);
+  }
   if (checkout.review !== undefined) context.print(`merge the branch ${checkout.review} to roll out ${plan.version}`);
   return plan;
 }
@@ -73,7 +82,7 @@ async function prepare(
   request: ReleaseRequest,
   mirror: MirrorOptions,
   compareValues?: CompareValues,
-): Promise<{ plan: ReleasePlan; review: ReleaseReview | null }> {
+): Promise<{ plan: ReleasePlan; review: ReleaseReview | null; corrections?: RecordChange[] }> {
   const { context, checkout } = signing;
   const roots = await readRootChain(checkout.repository.folder);
   const planning = () => planRelease(context, checkout, roots, request);
@@ -92,8 +101,10 @@ async function prepare(
   }
   const review = await reviewRelease(signing, plan, toSign, mirror, compareValues);
   await printRelease(signing, roots, plan, review);
-  if (signing.publishes !== "nothing") context.printNotes("warning", await pauseWarnings(context, plan));
-  return { plan, review };
+  // After the merge, `skerry apply` signs the drafts, and says what becomes of a pause.
+  if (signing.publishes === "nothing") return { plan, review };
+  context.printNotes("warning", await pauseWarnings(context, plan));
+  return { plan, review, corrections: await planCorrections(signing, roots, plan) };
 }
 
 interface ReleaseOrder {

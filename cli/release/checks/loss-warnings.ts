@@ -2,6 +2,7 @@ import { keepMarkOf } from "../../../shared/kubernetes/keep-marks.ts";
 import { formatRef, identityOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
 import { forecastLosses, lostOffers, type ManifestLoss } from "../../../shared/render/losses.ts";
+import type { Harm } from "../../build/harms.ts";
 import { readNewestManifests } from "../../git/bundle-history.ts";
 import type { Repository } from "../../git/repository.ts";
 import type { BundleVersion } from "../../inspect/diff-bundles.ts";
@@ -18,12 +19,12 @@ const SENTENCES: Readonly<Record<ManifestLoss["kind"], (what: string) => string>
   needed: (what) => `needs ${what}, which this version deletes, so its next Pod could not start`,
 };
 
-/** Warns of what stops working at the sites although all Pods stay ready, also in other bundles. */
-export async function lossWarnings(
+/** Finds what stops working at the sites although all Pods stay ready, also in other bundles. */
+export async function checkLosses(
   repository: Repository,
   before: BundleVersion,
   after: BundleVersion,
-): Promise<string[]> {
+): Promise<{ warnings: string[]; harms: Harm[] }> {
   const pairs = contentPairs(before, after).flatMap(([old, next]) => {
     // The overlay of these sites cannot be applied alone.
     if (next.objects.size === 0 && after.manifest.remove !== true) return [];
@@ -32,14 +33,25 @@ export async function lossWarnings(
     return { had, has: [...next.objects.values(), ...staying] };
   });
   // Most versions lose nothing, and so need not read the other bundles.
-  if (pairs.every(({ had, has }) => lostOffers(had, has).size + forecastLosses(had, has).length === 0)) return [];
+  if (pairs.every(({ had, has }) => lostOffers(had, has).size + forecastLosses(had, has).length === 0))
+    return { warnings: [], harms: [] };
   const others = await objectsNextTo(repository, before);
   const losses = pairs.flatMap(({ had, has }) => forecastLosses([...others, ...had], [...others, ...has]));
-  const warnings = losses.map(
-    ({ kind, object, what }) =>
-      `${object} ${SENTENCES[kind](what)}. This is a forecast from the manifests. The run pauses if a site finds this loss in its cluster`,
-  );
-  return [...new Set(warnings)];
+  const sentenceOf = ({ kind, object, what }: ManifestLoss): string => `${object} ${SENTENCES[kind](what)}`;
+  // Only a site knows whether it has such nodes, and its report pauses the run if it has none.
+  const warnings = losses.filter(({ kind }) => kind === "nodes").map(sentenceOf);
+  const harms = losses
+    .filter(({ kind }) => kind !== "nodes")
+    .map(
+      (loss): Harm => ({
+        kind: "loss",
+        subject: loss.object.split(" ").slice(-2).join("/"),
+        details: [loss.kind, loss.what],
+        message: sentenceOf(loss),
+        fix: "correct the manifests, unless something outside the bundles provides this",
+      }),
+    );
+  return { warnings: [...new Set(warnings)], harms };
 }
 
 function isLeftInPlace(object: KubeObject): boolean {

@@ -19,6 +19,8 @@ const NAMED_SITES = 10;
 
 type Site = Pick<SiteDraft, "id" | "labels" | "values" | "bundles" | "retired">;
 
+type SiteValues = NonNullable<Site["values"]>[string];
+
 interface SiteChange {
   record?: Site | undefined;
   draft: Site;
@@ -130,6 +132,33 @@ export async function lackingColumns(folder: string): Promise<(site: Site) => st
   return (site) => [
     ...new Set(deployed.filter((version) => reaches(version, site)).flatMap((version) => columnsFor(version, site))),
   ];
+}
+
+/**
+ * Returns, by site, the values of the drafts that correct a record which the version would refuse.
+ * `skerry apply` signs all drafts first, and `skerry release` only these.
+ */
+export async function correctedValues({
+  draft,
+  built,
+  before,
+  outdated,
+}: ReleasePlan): Promise<Map<string, SiteValues>> {
+  const { name, variables = {} } = built.manifest;
+  const corrected = new Map<string, SiteValues>();
+  if (equalJson(variables, before?.manifest.variables ?? {})) return corrected;
+  const countFaults = (site: Site): number => {
+    const set = variablesSetAt(site, built.manifest);
+    const lacking = Object.entries(variables).filter(([each, rule]) => needsSiteValue(rule) && !set.includes(each));
+    return lacking.length + refusalsOf(built.manifest, site).length;
+  };
+  for (const record of await readSiteRecords(draft.folder)) {
+    if (!outdated.some(({ sites }) => reaches({ ...built.manifest, sites }, record)) || countFaults(record) === 0)
+      continue;
+    const values = ownValue((await draftOrRecord(draft.folder, record)).values, name) ?? {};
+    if (countFaults({ ...record, values: { [name]: values } }) < countFaults(record)) corrected.set(record.id, values);
+  }
+  return corrected;
 }
 
 function needsSiteValue(declaration: VariableDeclaration | undefined): boolean {

@@ -20,7 +20,7 @@ import type { ReleasePlan } from "../plan-release.ts";
 import { hotfixWarnings } from "./hotfix-warnings.ts";
 import { immutableChanges } from "./immutable-changes.ts";
 import { installerWarnings } from "./installer-warnings.ts";
-import { lossWarnings } from "./loss-warnings.ts";
+import { checkLosses } from "./loss-warnings.ts";
 import { roomWarnings } from "./room-warnings.ts";
 import { checkSteps } from "./step-warnings.ts";
 import { unseenChanges } from "./unseen-changes.ts";
@@ -29,11 +29,14 @@ import { unseenChanges } from "./unseen-changes.ts";
 export async function checkEffects({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<Harm[]> {
   const { name, built, before } = plan;
   const { minAgent, scope } = built.manifest;
+  const harms: Harm[] = [];
   if (before !== null) {
     const earlier = await versionBefore(checkout.repository, before.manifest);
-    context.printNotes("warning", [...unseenChanges(before, built), ...immutableChanges(before, built, earlier)]);
+    context.printNotes("warning", immutableChanges(before, built, earlier));
     context.printNotes("warning", roomWarnings(before, built));
-    context.printNotes("warning", await lossWarnings(checkout.repository, before, built));
+    const losses = await checkLosses(checkout.repository, before, built);
+    context.printNotes("warning", losses.warnings);
+    harms.push(...losses.harms, ...unseenChanges(before, built));
   }
   context.printNotes("warning", await missingValueWarnings(checkout.repository.folder, built.manifest));
   context.printNotes("warning", await hotfixWarnings(checkout, plan));
@@ -43,8 +46,8 @@ export async function checkEffects({ context, checkout }: SigningContext, plan: 
     rollouts: plan.outdated,
     mayBeSkipped: plan.source.mayBeSkipped,
   };
-  const { warnings, harms } = await checkSteps(context, checkout.repository, upgrade);
-  context.printNotes("warning", warnings);
+  const steps = await checkSteps(context, checkout.repository, upgrade);
+  context.printNotes("warning", steps.warnings);
   const isConcerned = async ({ id }: { id: string }): Promise<boolean> => {
     const record = await readSiteRecord(join(checkout.repository.folder, "sites", `${id}.json`)).catch(() => null);
     if (record === null || !matchesAnyPattern(record.bundles, name)) return false;
@@ -57,7 +60,7 @@ export async function checkEffects({ context, checkout }: SigningContext, plan: 
   // The hub serves no agent that is older than `OLDEST_AGENT`, so most releases need not ask it.
   if (minAgent !== undefined && !isAtLeast(OLDEST_AGENT, minAgent))
     await warnOfOldAgents(context, { needed: minAgent, isConcerned });
-  return harms;
+  return [...harms, ...steps.harms];
 }
 
 async function versionBefore(repository: Repository, { name, prev }: BundleManifest): Promise<VersionContent | null> {

@@ -23,7 +23,7 @@ export interface Upgrade {
   /** Its manifest has the name and the place in the history that the version gets. */
   after: BundleVersion;
   rollouts: readonly { name: string; sites: LabelSelector }[];
-  /** Is true if bundle.yaml has `from: any`, because each version migrates from all earlier ones. */
+  /** Is true for `from: any`, with which each version migrates from all earlier ones. */
   mayBeSkipped: boolean;
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Clone } from "../../lab/git/pull-requests.ts";
-import { ONE_SIGNER } from "../release/release-fleet.ts";
+import { harmsIn, ONE_SIGNER } from "../release/release-fleet.ts";
 import { replicas, rolloutYaml, SOURCE, SOURCE_YAML, splitRollout, TILL, team } from "./team.ts";
 
 const ROLLOUT = "rollouts/pos.yaml";
@@ -69,7 +69,7 @@ test("the plan of a promotion fails if it passes over a migration", async () => 
   expect(await promotion("1.4.4")).toMatch(/error: policy: 1.4.4 drops .*migrate-prices, a migration of 1.4.3/);
 });
 
-test("the plans of a version and of its promotion warn of losses, also in another bundle", async () => {
+test("the plans of a version and of its promotion fail for losses, also in another bundle", async () => {
   const { host, ship } = await team(
     ONE_SIGNER.replace(/.*pattern: pos.*\n/, (line) => line + line.replace("pos", "menu")),
   );
@@ -91,14 +91,18 @@ test("the plans of a version and of its promotion warn of losses, also in anothe
     clone.edit("sites/s-2.yaml", "[pos]", "[pos, menu]");
     prices("tax")(clone);
   });
-  const loss = /^warning: .*shop\/menu needs the key tax of ConfigMap shop\/prices/m;
+  const loss = /^error: policy: .*shop\/menu needs the key tax of ConfigMap shop\/prices/m;
   const branch = host.open((clone) => {
     splitRollout(clone, "staging");
     for (const file of [ROLLOUT, "rollouts/staging.yaml"]) clone.edit(file, "1.4.2", "1.4.3");
     prices("vat")(clone);
   });
-  expect((await host.check(branch)).text).toMatch(loss);
-  await ship(branch);
+  const { text } = await host.check(branch);
+  expect(text).toMatch(loss);
+  host.merge(branch);
+  const accept = `accept: [${harmsIn(text).join(", ")}]\n`;
+  await ship((clone) => clone.edit(SOURCE, /$/, accept));
+  await ship((clone) => clone.edit(SOURCE, accept, ""));
   expect((await host.check(host.open((clone) => clone.edit(ROLLOUT, "1.4.3", "1.4.4")))).text).toMatch(loss);
 });
 

@@ -28,15 +28,14 @@ const WORKLOADS = [
   workload("reloads", ALL, { metadata: ', annotations: { skerry.dev/restart-on-change: "false" }' }),
 ].join("");
 
-/** The warnings of a release of `pos` with these objects, and these further lines in bundle.yaml. */
-async function warningsOf(fleet: ReleaseFleet, objects: string, lines = ""): Promise<string[]> {
+/** The refusals of a release of `pos` with these objects, and these further lines in bundle.yaml. */
+async function refusalsOf(fleet: ReleaseFleet, objects: string, lines = ""): Promise<string[]> {
   await fleet.write("bundles/pos/manifests/more.yaml", objects);
   await fleet.write("bundles/pos/bundle.yaml", BUNDLE_YAML + lines);
   const { code, err } = await fleet.skerry("release", "pos", ...ADA);
-  expect(code, err.join("\n")).toBe(0);
-  return err
-    .filter((line) => /no wave tests|this version deletes/.test(line))
-    .map((line) => line.replace("warning: apps/v1 ", ""));
+  const refusals = err.filter((line) => line.startsWith("policy: "));
+  expect(code, err.join("\n")).toBe(refusals.length === 0 ? 0 : 1);
+  return refusals.map((line) => line.replace("policy: apps/v1 ", ""));
 }
 
 async function restartsOf(fleet: ReleaseFleet, name: string, version: string): Promise<string[]> {
@@ -48,21 +47,21 @@ async function restartsOf(fleet: ReleaseFleet, name: string, version: string): P
 
 test("workloads restart for a changed ConfigMap, unless they or bundle.yaml decline", async () => {
   const fleet = await releaseFleet();
-  await warningsOf(fleet, prices("tea: a, tax: a") + WORKLOADS);
-  expect(await warningsOf(fleet, prices("tea: b, tax: b") + WORKLOADS)).toEqual([]);
+  await refusalsOf(fleet, prices("tea: a, tax: a") + WORKLOADS);
+  expect(await refusalsOf(fleet, prices("tea: b, tax: b") + WORKLOADS)).toEqual([]);
   expect(await restartsOf(fleet, "pos", "1.4.3")).toEqual(["false", "true", "true", "true"]);
-  await warningsOf(fleet, prices("tea: c, tax: b") + WORKLOADS, "restartOnChange: false\n");
+  await refusalsOf(fleet, prices("tea: c, tax: b") + WORKLOADS, "restartOnChange: false\n");
   expect(await restartsOf(fleet, "pos", "1.4.4")).toEqual(["false"]);
 });
 
-test("a release names Pods that no site restarts, and configuration that leaves while it is read @long", async () => {
+test("a release is refused for Pods that no site restarts, and configuration that leaves while it is read @long", async () => {
   const fleet = await releaseFleet();
   const byHand = workload("scale", ALL, { kind: "DaemonSet", spec: "updateStrategy: { type: OnDelete }" });
-  await warningsOf(fleet, prices("tea: a") + byHand);
-  expect(await warningsOf(fleet, prices("tea: b") + byHand)).toEqual([
+  await refusalsOf(fleet, prices("tea: a") + byHand);
+  expect(await refusalsOf(fleet, prices("tea: b") + byHand)).toEqual([
     expect.stringMatching(/^DaemonSet shop\/scale will not see .* a site cannot restart its Pods/),
   ]);
-  expect(await warningsOf(fleet, byHand)).toEqual([
+  expect(await refusalsOf(fleet, byHand)).toEqual([
     expect.stringContaining("shop/scale needs ConfigMap shop/prices, which this version deletes"),
   ]);
 });
