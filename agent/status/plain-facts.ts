@@ -61,7 +61,7 @@ function applicationsFact({ problem, bundles }: Status): Fact {
 /** Says whether an installed version works. The text follows the name of the version. */
 export function conditionOf(bundle: BundleStatus): Fact {
   const { state, objects, crashes } = bundle;
-  if (state === "failed") return { tone: "bad", text: "has failed" };
+  if (state === "failed") return { tone: "bad", text: "failed" };
   if (state === "stuck") return { tone: "bad", text: "is stuck" };
   if (state === "reverting") return { tone: "warn", text: "is being restored" };
   if (!isSettled(state)) return { tone: "moving", text: "is being installed" };

@@ -67,7 +67,7 @@ export function BundlePage({ name, crashes, isAtBrokenSite }: { name: string } &
 
           <section aria-labelledby="versions">
             <h2 id="versions">Versions</h2>
-            <ListTable class="versions" columns={["Version", "Change", "What became of it", "Runs at", "Built"]}>
+            <ListTable class="versions" columns={["Version", "Change", "State", "Runs at", "Built"]}>
               {data.versions.map((version) => (
                 <Version key={`${version.version} ${version.digest}`} details={data} version={version} />
               ))}
@@ -103,7 +103,8 @@ export function BundlePage({ name, crashes, isAtBrokenSite }: { name: string } &
 }
 
 function RevertButton({ bundle, versions }: BundleDetails) {
-  const hasWayBack = versions.slice(1).some(isRevertTarget);
+  const newest = versions.findIndex(({ rollouts = [] }) => rollouts.some(({ state }) => state !== "reverted"));
+  const hasWayBack = versions.slice(newest + 1).some(isRevertTarget);
   if (!hasWayBack || !mayUse("revert")) return null;
   return (
     <button type="button" class="verb small" onClick={() => openRevert({ bundle })}>
