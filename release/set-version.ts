@@ -10,6 +10,7 @@ const FILES = [
   "docs/develop/release.md",
   "docs/operate/daily-work.md",
   "docs/reference/openapi.json",
+  "docs/sites/agent.md",
   "docs/sites/upgrade.md",
   "docs/start/images.md",
   // This file tells the old number, so it comes last, and an interrupted run can be repeated.

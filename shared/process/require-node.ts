@@ -2,8 +2,8 @@
  * This module must be the first import of every program. The dependencies fail to load on older
  * versions of Node, and their errors do not say why.
  *
- * The script `prepare` of npm runs this file as JavaScript, because an old Node cannot run
- * TypeScript. So the file must have no types and no imports.
+ * `release/prepare.js` runs this file as JavaScript, because an old Node cannot run TypeScript.
+ * So the file must have no types and no imports.
  */
 const OLDEST = 26;
 
