@@ -81,5 +81,7 @@ test("the history names the approved wave as the command does, and says that a r
   });
   const history = (await answer("rollout history pos")).join("\n");
   expect(history).toContain("bob approved wave lab, for the start of wave rest: fine");
-  expect(history).toContain("1.3.0, failed, superseded since");
+  expect(history).toContain("1.1.0, failed, superseded since");
+  // The file has gone back from 1.3.0 to a lower version, which reverts 1.3.0.
+  expect(history).toContain("1.3.0, reverted, superseded since");
 });
