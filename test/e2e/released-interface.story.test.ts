@@ -9,7 +9,11 @@ import { readHelp, useFleet } from "../lab/released/use-interface.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
 
 /** The record has the figures of a hub's first minute, which a busy machine does not see. */
-const OF_FIRST_MINUTE = /(?:\.heldBy\[]\.figures: (?:counted|needed|of)|\.waves\[]\.counts: pending):number$/;
+const OF_FIRST_MINUTE = [
+  /(?:\.heldBy\[]\.figures: (?:counted|needed|of)|\.waves\[]\.counts: pending):number$/,
+  // After that minute, the gates doubt these two runs, so nobody can say when they will end.
+  /\b(?:dns|printer)\b.* > \.forecast: end:string$/,
+];
 
 /** docs/upgrading.md names each of these fields, parameters and codes, and what replaces it. */
 const REMOVED = [
@@ -81,7 +85,7 @@ test(
     await useFleet(fleet, present);
     await readHelp((command) => presentHelp(fleet, command), present);
     const gone = present.lacks(readFileSync(file, "utf8").replaceAll(/(?<= -o csv\t).*/g, afterUpgrade));
-    expect(gone.filter((word) => ![OF_FIRST_MINUTE, ...REMOVED].some((pattern) => pattern.test(word)))).toEqual([]);
+    expect(gone.filter((word) => ![...OF_FIRST_MINUTE, ...REMOVED].some((pattern) => pattern.test(word)))).toEqual([]);
   },
 );
 
