@@ -14,8 +14,8 @@ import type { AcceptedRoot } from "../../../shared/verify/root-chain.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { Version } from "../versions.ts";
 
-/** The variables of every version. */
-const VARIABLES = { REPLICAS: { type: "integer", settable: "hub" } } as const;
+/** Every version has these variables. The sites also run it if no rollout file gives a value. */
+const VARIABLES = { REPLICAS: { type: "integer", default: 1, settable: "hub" } } as const;
 
 /**
  * The fleet repository for the hub's reader. Documents count as verified, and rollout files are
