@@ -5,7 +5,7 @@ import { dnsLabel, version as versionSchema } from "../../shared/documents/schem
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { shellLine } from "../../shared/shell-line.ts";
-import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";
+import { RELEASE_TRAILER } from "../../shared/source/cause-trailer.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { splitImage } from "../build/images/image-name.ts";
@@ -99,7 +99,7 @@ export function releaseCommand(context: CliContext): Command {
   return withReleaseOptions(command).action(async (names: string[], options: ReleaseOptions) => {
     const { image: images = [], version, delegate, secondKey, accept } = options;
     checkArguments(names, options);
-    const signing = await openSigningContext(context, { ...options, trailer: APPLY_TRAILER });
+    const signing = await openSigningContext(context, { ...options, trailer: RELEASE_TRAILER });
     const errors = new ErrorList();
     const plans: ReleasePlan[] = [];
     // One broken bundle must not hold back the others.
@@ -129,7 +129,7 @@ export function bundleRemoveCommand(context: CliContext): Command {
     .argument("<name>", "folder in bundles/")
     .option("-l, --selector <labels>", "only from the sites with these labels, as for kubectl");
   return withReleaseOptions(command).action(async (folder: string, options: ReleaseOptions & { selector?: string }) => {
-    const signing = await openSigningContext(context, { ...options, trailer: APPLY_TRAILER });
+    const signing = await openSigningContext(context, { ...options, trailer: RELEASE_TRAILER });
     const request = { folder, images: [], remove: true, selector: options.selector, accept: options.accept };
     await finish(signing, [await release(signing, request, options)], options);
   });

@@ -26,11 +26,12 @@ export function causesOf(message: string, path: string): string[] {
 }
 
 /**
- * `skerry apply` and `skerry release` mark their commits with this trailer. Such a commit is no
+ * `skerry apply` and `skerry release` mark their commits with these trailers. Such a commit is no
  * decision of the person who has paused a run, so it does not end that pause.
  */
 export const APPLY_TRAILER = "Skerry-Command: apply";
+export const RELEASE_TRAILER = "Skerry-Command: release";
 
 export function isOfApply(message: string): boolean {
-  return message.split("\n").some((line) => line.trim() === APPLY_TRAILER);
+  return message.split("\n").some((line) => [APPLY_TRAILER, RELEASE_TRAILER].includes(line.trim()));
 }

@@ -249,7 +249,7 @@ test("a hotfix that was reverted before the upgrade stays until a person names a
   await fleet.write(SOURCE, SOURCE_YAML);
   await fleet.write("rollouts/pos.yaml", rolloutYaml("pos"));
   await addSites(fleet, { "s-1": "env: staging", "s-2": "env: prod" });
-  // Like the `apply` of 0.9.0, `release` writes no trailer that names it.
+  // Like the `apply` of 0.9.0, `release` does not write the trailer of `apply`.
   await fleet.ok("release", "pos", ...ADA);
   const { host, key, apply, ship, versionIn } = teamOf(fleet);
   host.merge(host.open((clone) => splitRollout(clone, "staging")));
