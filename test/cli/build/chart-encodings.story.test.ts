@@ -233,7 +233,7 @@ describe("a manifest", () => {
   test.each([
     ['{ "user": "a", "password": ${PASSWORD | json} }', /^variable: .* must stand between double quotes/],
     ["${begin base64}${PASSWORD}", /^variable: each .* needs one/],
-    ["${PASSWORD} ${PASSWORD | jsno}", /^warning: .* there is no such encoding/],
+    ["${PASSWORD} ${PASSWORD | jsno}", /^policy: .* there is no such encoding.*--accept unreplaced-variable:/s],
   ])("with %s is explained", async (text, message) => {
     expect((await build(manifest({ a: text }))).err).toEqual([expect.stringMatching(message)]);
   });
