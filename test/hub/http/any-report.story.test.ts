@@ -81,7 +81,8 @@ test("no signed report or event of one site breaks a view of the fleet", async (
     for (const { method, path, answer } of API_ROUTES) {
       if (method !== undefined || answer === "events" || OTHER_ROUTES.test(path)) continue;
       const filled = path.replace("sites/{id}", "sites/s-1").replace("{id}", "pos-1").replace("{name}", "pos");
-      await api.read(answer, filled.replace(/\/preview$/, `$&?file=${encodeURIComponent(rollout("1.0.0"))}`));
+      const withFile = filled.replace(/\/preview$/, `$&?file=${encodeURIComponent(rollout("1.0.0"))}`);
+      await api.read(answer, withFile.replace("bundles/pos/changes", "$&?from=1.0.0&to=1.0.0"));
     }
     expect((await fetch(`${api.url}/api/v1/bundles/constructor`)).status).toBeLessThan(500);
     expect(fleetMetrics(snapshot) + deliveryMetrics(snapshot)).not.toMatch(/NaN|undefined/);
