@@ -144,7 +144,7 @@ test("a required value is missed by a release, checked in a list of sites, and c
     return await fleet.skerry("bundle", "add", "pos", "--from", "../list.csv", ...ADA);
   };
   const refs = fleet.refs();
-  expect(await add('"1,200"')).toMatchObject({ code: 1, err: [expect.stringContaining('LIMIT: "1,200"')] });
+  expect(await add('"1,200"')).toMatchObject({ code: 1, err: [expect.stringContaining('pos/LIMIT "1,200"')] });
   expect(fleet.refs()).toBe(refs);
   expect(await add("1200")).toMatchObject({ code: 0 });
   expect(await warnings()).not.toContain("LIMIT");
