@@ -7,17 +7,19 @@ import { readSignedHistory, type SignedHistory } from "../../git/bundle-history.
 import type { Repository } from "../../git/repository.ts";
 import { relativePath } from "../../relative-path.ts";
 
-/** Reads the published versions of a bundle, and prints those that have no valid signatures. */
+/** Reads the published versions of a bundle once, and prints those without valid signatures. */
 export function historyReader(
   context: CliContext,
   repository: Repository,
   chain: readonly TrustedRoot[],
 ): (name: string) => Promise<SignedHistory> {
-  return async (name: string): Promise<SignedHistory> => {
+  const known = new Map<string, Promise<SignedHistory>>();
+  const read = async (name: string): Promise<SignedHistory> => {
     const { signed, leftOut } = await readSignedHistory(repository, name, chain);
     context.printNotes("left out", leftOut);
     return signed;
   };
+  return (name) => known.getOrInsertComputed(name, read);
 }
 
 export async function pathInRepository(repository: string, folder: string): Promise<string> {
