@@ -11,7 +11,6 @@ import {
   offersOf,
   portsOf,
   protocolOf,
-  secretsMadeBy,
 } from "../../shared/render/losses.ts";
 import { podTemplatesOf } from "../../shared/render/pod-template.ts";
 import { isCronJob, isJob, workloadOf } from "../observe/observe-pod.ts";
@@ -101,24 +100,4 @@ export async function deletedNeeds(update: Update, cluster: LiveCluster): Promis
   return [...readers].flatMap(([object, reader]) =>
     needsOf(reader).flatMap((what): PossibleLoss[] => (gone.has(what) ? [{ kind: "needed", object, what }] : [])),
   );
-}
-
-/**
- * Returns what the update's CronJobs newly need, and no manifest provides. Other workloads turn
- * unhealthy without it, but a CronJob may have no run until the rollout is over.
- */
-export function newNeedsOfCronJobs(update: Update): PossibleLoss[] {
-  const cronJobs = update.running.objects.filter(({ ref }) => isCronJob(ref));
-  const after = cronJobs.length === 0 ? [] : objectsAfter(update);
-  const offered = new Set(after.flatMap(offersOf));
-  // An operator may need minutes to write its Secret.
-  const made = after.flatMap(secretsMadeBy).map((name) => name.replace(/^v1 /, ""));
-  return cronJobs.flatMap(({ ref, object }) => {
-    const name = formatRef(ref);
-    const former = update.earlier?.objects.find((each) => formatRef(each.ref) === name);
-    const known = former === undefined ? [] : needsOf(former.object);
-    return needsOf(object)
-      .filter((what) => !known.includes(what) && !offered.has(what) && !made.some((secret) => what.endsWith(secret)))
-      .map((what): PossibleLoss => ({ kind: "needed", object: name, what, before: [] }));
-  });
 }

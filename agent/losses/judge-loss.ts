@@ -1,5 +1,12 @@
 /** These functions read in the cluster whether something that used to work is lost. */
-import { formatRef, type JsonObject, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import {
+  formatRef,
+  identityOf,
+  type JsonObject,
+  type KubeObject,
+  objectAt,
+  refOf,
+} from "../../shared/kubernetes/kube-object.ts";
 import { parseQuantity } from "../../shared/kubernetes/quantity.ts";
 import { replicasIn } from "../../shared/kubernetes/replicas.ts";
 import {
@@ -113,17 +120,24 @@ const JUDGES: Readonly<Record<PossibleLoss["kind"], Judge>> = {
     const workload = named(manifests, object);
     const readers = workload ? [workload] : (await cluster.list("Pod", namespace))?.filter(isPodOf(object));
     if (readers === undefined) return UNKNOWN;
-    if (!readers.some((reader) => needsOf(reader).includes(what))) return INTACT;
+    if (!readers.some((reader) => needsAndClaimsOf(reader).includes(what))) return INTACT;
     const [, kind = "", name = ""] = /(\w+) [^ /]*\/(\S+)$/.exec(what) ?? [];
     const live = await cluster.get(kind, namespace, name);
     // A new need has no earlier provider, so somebody else may have created the object.
     if (live === undefined && before?.length === 0) return UNKNOWN;
     const givers = live === undefined ? manifests : [live ?? []].flat();
-    return givers.some((giver) => offersOf(giver).includes(what)) ? INTACT : lost(what);
+    const isOffered = givers.some((giver) => identityOf(refOf(giver)) === what || offersOf(giver).includes(what));
+    return isOffered ? INTACT : lost(what);
   },
 
   refused: (_, { cluster, namespace }) => judgeQuotas(namespace, cluster),
 };
+
+/** Names the objects, keys and volume claims without which a new Pod of the workload cannot start. */
+export function needsAndClaimsOf(workload: KubeObject): string[] {
+  const { namespace } = refOf(workload);
+  return [...needsOf(workload), ...mountedClaims(workload).map((name) => `PersistentVolumeClaim ${namespace}/${name}`)];
+}
 
 function named(objects: readonly KubeObject[], name: string): KubeObject | null {
   return objects.find((object) => formatRef(refOf(object)) === name) ?? null;
@@ -188,8 +202,8 @@ export async function judgePlacement(workload: KubeObject, cluster: LiveCluster)
   if (workload.kind === "DaemonSet") {
     return numberAt(objectAt(workload, "status"), "desiredNumberScheduled") > 0 ? INTACT : lost();
   }
-  const nodes = (await cluster.list("Node", ""))?.map(clusterNode);
-  if (nodes === undefined) return UNKNOWN;
+  const nodes = (await cluster.list("Node", ""))?.map(clusterNode) ?? [];
+  if (nodes.length === 0) return UNKNOWN;
   const hasNode = nodes.some((node) => podTemplatesOf(workload).some(({ spec }) => mayRunOn(spec, node)));
   return hasNode ? INTACT : lost();
 }

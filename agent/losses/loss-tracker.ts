@@ -10,7 +10,8 @@ import type { AgentStore, BundleState, PossibleLoss, StoredLoss } from "../store
 import { isRollingBack, isSameRevision } from "../target/bundle-state.ts";
 import type { TrialState } from "../target/trial-state.ts";
 import { changesWebhook, workloadsToProbe } from "./admission-changes.ts";
-import { deletedNeeds, findWorking, newNeedsOfCronJobs } from "./find-working.ts";
+import { changedCronJobs, newNeedsOf } from "./changed-cron-jobs.ts";
+import { deletedNeeds, findWorking } from "./find-working.ts";
 import { judgeLoss } from "./judge-loss.ts";
 import { LiveCluster } from "./live-cluster.ts";
 import { type Probe, probePod } from "./probe-pod.ts";
@@ -90,12 +91,14 @@ export class LossTracker {
     const versions = update();
     const cluster = this.cluster(versions, droppedObjects(versions));
     const site = { cluster, manifests: objectsAfter(versions) };
-    const working = [...(await deletedNeeds(versions, cluster)), ...newNeedsOfCronJobs(versions)];
+    const cronJobs = changedCronJobs(versions);
+    const working = [...(await deletedNeeds(versions, cluster)), ...newNeedsOf(cronJobs, versions)];
     // The controller of a new quota needs a moment to count the Pods.
     for (const each of state.working ?? [])
       if ((isRefusal(each) && state.admitted) || (await judgeLoss(each, site)).is !== "intact") working.push(each);
-    const admitted = state.admitted ?? (working.length + known.length > 0 ? [] : undefined);
-    return { ...withLosses(state, known), ...(admitted && { admitted }), ...(working.length > 0 && { working }) };
+    const admitted = [...new Set([...(state.admitted ?? []), ...cronJobs.map(({ name }) => name)])];
+    if (admitted.length + working.length + known.length === 0) return withLosses(state, known);
+    return { ...withLosses(state, known), admitted, ...(working.length > 0 && { working }) };
   }
 
   /**

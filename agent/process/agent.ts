@@ -66,7 +66,6 @@ export class Agent {
   private trust: Trust;
   readonly hub: HubAccess;
   private readonly network: SignedNetwork;
-  private readonly rootFollower: RootFollower;
   private readonly clockSync: ClockSync;
   private readonly backupSync: BackupSync;
   private readonly live: LiveState;
@@ -180,7 +179,6 @@ export class Agent {
       onRoots: (message) => this.puller.acceptRelayed(message),
     });
     this.network = new SignedNetwork({ config, site, hub: this.hub, pull: () => this.puller.pullNow() }, this.wake);
-    this.rootFollower = new RootFollower(site);
     this.puller = this.createPuller();
     this.images = this.createImages();
     this.loop = this.createLoop(fingerprint);
@@ -229,7 +227,6 @@ export class Agent {
     (await this.actions)?.stop();
     this.stopWatchingRequests();
     this.operationTracker.stop();
-    this.rootFollower.stop();
     this.live.close();
     backupLive.close();
     await this.hub.close();
@@ -401,6 +398,7 @@ export class Agent {
       crashCounter: this.crashCounter,
       crashFinder: this.crashFinder,
       imageLoop: this.images?.loop,
+      rootFollower: new RootFollower(this.site),
       boot,
       pauseReason: () => this.pauseReason(),
       adopt: config.adopt === "always",
@@ -459,7 +457,6 @@ export class Agent {
     this.hubSession.onTrustChange();
     this.hub.onTrustChange();
     this.network.follow(trust.record);
-    if (trust.root !== null && trust.record !== null) this.rootFollower.follow(trust.root.document, trust.record);
   }
 
   private serveStatus(): () => void {

@@ -2,6 +2,7 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
 import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
 import { isRefusal } from "../../shared/errors.ts";
+import { refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Assignment } from "../../shared/messages/assignment.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
@@ -169,6 +170,13 @@ export class BundleResolver {
     if (rendered === null) return null;
     const { objects, actionJobs } = rendered;
     return sha256Hex(JSON.stringify([revision.digest, objects.map(({ hash }) => hash), actionJobs]));
+  }
+
+  /** Returns the namespaces in which these revisions have objects, as far as they are on disk. */
+  namespacesOf(revisions: readonly (RevisionKey | null | undefined)[], trust: Trust): string[] {
+    const versions = new Set(revisions.flatMap((revision) => (revision && this.rendered(revision, trust)) ?? []));
+    const objects = [...versions].flatMap((version) => [...version.objects, ...version.actionJobs]);
+    return [...new Set(objects.map(({ object }) => refOf(object).namespace))].filter((name) => name !== "");
   }
 
   /** Returns true if the committed version removes the bundle. */

@@ -26,6 +26,7 @@ import type { BackupSync } from "../identity/backup-sync.ts";
 import type { OperationTracker } from "../operations/operation-tracker.ts";
 import { type BundleOwnership, without } from "../plan/ownership.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
+import type { RootFollower } from "../rights/follow-root.ts";
 import { missingDigests } from "../sources/accept-version.ts";
 import { staleSince } from "../sources/freeze-detection.ts";
 import { neededDigests, neededRecords } from "../sources/needed-content.ts";
@@ -73,6 +74,7 @@ export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   operationTracker?: Pick<OperationTracker, "update" | "message" | "suspensions">;
   crashCounter?: Pick<CrashCounter, "update" | "reported" | "lastLog">;
   crashFinder?: Pick<CrashFinder, "unreadable">;
+  rootFollower?: RootFollower;
   boot: string;
   /** This is true if the site has no hub, and takes the newest version on its disk. */
   adopt: boolean;
@@ -113,6 +115,10 @@ export class ReconcileLoop {
   private lastCommits = "";
   private lastInputs = "";
   private wasPaused = false;
+  /** The bundles that were not healthy in the last cycle. */
+  private readonly unhealthy = new Set<string>();
+  /** Says for each bundle with which error the last cycle has failed to reconcile it. */
+  private failures: ReadonlyMap<string, string> = new Map();
   private upcoming: readonly Upcoming[] = [];
   private lastReport: UnnumberedReport | null = null;
 
@@ -259,18 +265,21 @@ export class ReconcileLoop {
   /** Builds a report from the database alone, for an agent that has not finished a cycle yet. */
   private storedReport(): UnnumberedReport {
     const { store, trust, assignments, time } = this.deps;
-    const marks = store.versionMarks();
-    const bundles = store.bundleStates().map((bundleState) => ({
+    const bundles = store.bundleStates().map((state) => this.withoutEvaluation(state, null));
+    const site = this.siteFacts({ trust: trust(), assignments: assignments(), time: time() });
+    return buildReport({ ...site, staleSince: null, bundles, refused: [], prepared: [] });
+  }
+
+  private withoutEvaluation(bundleState: BundleState, waitingOn: string | null): BundleReportInput {
+    return {
       bundleState,
-      marks: marks.get(bundleState.bundle) ?? null,
+      marks: this.deps.store.versionMarks().get(bundleState.bundle) ?? null,
       flags: [],
       summary: { total: 0, healthy: 0, verdict: CONTENT_MISSING },
       drifted: 0,
       healthyForMs: 0,
-      waitingOn: null,
-    }));
-    const site = this.siteFacts({ trust: trust(), assignments: assignments(), time: time() });
-    return buildReport({ ...site, staleSince: null, bundles, refused: [], prepared: [] });
+      waitingOn,
+    };
   }
 
   private diskProblem(): AgentProblem | null {
@@ -296,19 +305,10 @@ export class ReconcileLoop {
     // The ownership of all bundles must be known before the first bundle is reconciled. With a
     // single bundle, there can be no conflict.
     if (bundles.size > 1) for (const bundle of bundles) this.updateOwnership(cycle, bundle, cycle.states.get(bundle));
-    const results: BundleReportInput[] = [];
-    const failures: unknown[] = [];
-    for (const bundle of bundles) {
-      // An error in one bundle must not keep the others from being healed or rolled back.
-      const result = await this.reconcilerOf(bundle)
-        .reconcile(this.contextOf(cycle, bundle, "run"))
-        .catch((error: unknown) => void failures.push(error));
-      if (result == null) continue;
-      results.push(result);
-      const isChanged = !equalJson(result.bundleState, cycle.states.get(bundle));
-      if (isChanged && bundles.size > 1) this.updateOwnership(cycle, bundle, result.bundleState);
-    }
-    if (failures.length > 0) throw failures[0];
+    const namespaces = await this.followRoot(cycle, bundles);
+    const results = (await this.reconcileEach(cycle, bundles)).map((result) =>
+      this.withRefusedRights(result, namespaces.get(result.bundleState.bundle) ?? []),
+    );
     this.wakeIfCommitsChanged();
     this.upcoming = this.findUpcoming(cycle);
     const prepared = this.prepareBundles(cycle);
@@ -317,6 +317,73 @@ export class ReconcileLoop {
     this.deleteUnusedRecords(cycle);
     this.deps.backupSync.sync();
     this.report(cycle, this.withCrashes(results), prepared, images);
+  }
+
+  /** Grants the rights that the bundles need. Returns the namespaces of each bundle. */
+  private async followRoot(cycle: Cycle, bundles: ReadonlySet<string>): Promise<Map<string, string[]>> {
+    const { rootFollower } = this.deps;
+    const { root, record } = cycle.trust;
+    const byBundle = new Map<string, string[]>();
+    if (rootFollower === undefined || root === null || record === null) return byBundle;
+    const used = new Map<string, "healthy" | "not healthy">();
+    for (const bundle of bundles) {
+      const { resolver } = this.reconcilerOf(bundle);
+      const desired = [this.contextOf(cycle, bundle, "run"), this.contextOf(cycle, bundle, "prepare")].map((context) =>
+        resolver.resolve(context),
+      );
+      const namespaces = resolver.namespacesOf([cycle.states.get(bundle)?.running, ...desired], cycle.trust);
+      byBundle.set(bundle, namespaces);
+      for (const namespace of namespaces) {
+        if (this.unhealthy.has(bundle)) used.set(namespace, "not healthy");
+        else used.getOrInsert(namespace, "healthy");
+      }
+    }
+    await rootFollower.follow(root.document, record, used);
+    return byBundle;
+  }
+
+  /** Without its rights, a bundle sees only that requests are forbidden, and not the cause. */
+  private withRefusedRights(result: BundleReportInput, namespaces: readonly string[]): BundleReportInput {
+    const { bundle } = result.bundleState;
+    if (result.summary.verdict.health === "healthy") {
+      this.unhealthy.delete(bundle);
+      return result;
+    }
+    this.unhealthy.add(bundle);
+    return { ...result, waitingOn: this.deps.rootFollower?.refusalIn(namespaces) ?? result.waitingOn };
+  }
+
+  /**
+   * An error in one bundle must not keep the others from being updated, healed or reported. If all
+   * bundles fail, the cause is the site's, and so the cycle fails.
+   */
+  private async reconcileEach(cycle: Cycle, bundles: ReadonlySet<string>): Promise<BundleReportInput[]> {
+    const { store, log } = this.deps;
+    const results: BundleReportInput[] = [];
+    const errors = new Map<string, unknown>();
+    for (const bundle of bundles) {
+      try {
+        const result = await this.reconcilerOf(bundle).reconcile(this.contextOf(cycle, bundle, "run"));
+        if (result === null) continue;
+        results.push(result);
+        const isChanged = !equalJson(result.bundleState, cycle.states.get(bundle));
+        if (isChanged && bundles.size > 1) this.updateOwnership(cycle, bundle, result.bundleState);
+      } catch (error) {
+        errors.set(bundle, error);
+      }
+    }
+    if (errors.size > 0 && results.length === 0) throw errors.values().next().value;
+    // The first text is kept. Each new one would cause a report, whose ack would start a cycle.
+    this.failures = new Map(
+      [...errors].map(([bundle, error]) => [bundle, this.failures.get(bundle) ?? formatError(error)]),
+    );
+    for (const [bundle, words] of this.failures) {
+      log.error({ bundle, words }, "cannot reconcile the bundle; retrying in 5 seconds");
+      const state = store.bundleState(bundle);
+      if (state !== null)
+        results.push(this.withoutEvaluation(state, `the agent cannot reconcile the bundle: ${words}`));
+    }
+    return results;
   }
 
   private withCrashes(results: readonly BundleReportInput[]): BundleReportInput[] {
@@ -549,7 +616,8 @@ export class ReconcileLoop {
     const states = new Map(store.bundleStates().map((state) => [state.bundle, state]));
     const bundles = [...this.bundles.values()].map((bundle) => bundle.wakeIn(states.get(bundle.bundle)));
     const delays = [...bundles, this.preparer.wakeIn(), hubSession.wakeIn(reportIntervalMs)];
-    if (store.diskFailure() !== null) delays.push(RETRY_MS);
+    delays.push(this.deps.rootFollower?.wakeIn() ?? null);
+    if (store.diskFailure() !== null || this.failures.size > 0) delays.push(RETRY_MS);
     // The hub learns from the report that the owner's window has opened or closed.
     const windowChange = this.deps.ownerState?.().window.changesAt ?? null;
     if (windowChange !== null) delays.push(Math.max(0, windowChange - this.deps.clock.now()));

@@ -343,8 +343,8 @@ export interface BundleState {
    */
   losses?: readonly StoredLoss[];
   /**
-   * The workloads whose Pods passed a dry run before the update. The field stays until the site has
-   * looked for losses after its commit.
+   * The workloads whose Pods passed a dry run before the update, and the CronJobs that it changes.
+   * The field stays until the site has looked for losses after its commit.
    */
   admitted?: readonly string[];
   /**

@@ -177,7 +177,7 @@ async function withLock(
   const unknown = missing.filter(({ image }) => !digests.has(image));
   const resolved = await resolveAll(new Map(unknown.map(({ image, where }) => [image, where])), context.env);
   const images = missing.length === 0 ? lock.images : { ...Object.fromEntries(kept), ...resolved };
-  const sizes = await updatedSizes(files, { ...lock, images }, Object.keys(resolved), context);
+  const sizes = await updatedSizes(files, { ...lock, images }, context);
   if (missing.length === 0 && Object.keys(sizes).every((key) => key in lock.sizes)) return draft;
   return withFile(draft, lock.file, formatLock({ ...lock, images, sizes }));
 }

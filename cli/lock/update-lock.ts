@@ -28,7 +28,7 @@ export async function updateLock(context: CliContext, repository: Repository, pa
   if (faults.length > 0) throw combineErrors(faults);
   const before = await readLock(folder);
   const images = await resolveAll(new Map(unpinnedImages(files).map(({ image, where }) => [image, where])), env);
-  const sizes = await updatedSizes(files, { ...before, images }, Object.keys(images), context);
+  const sizes = await updatedSizes(files, { ...before, images }, context);
   await saveDraft(folder, journal);
   journal("lock.write", "before");
   await writeWhole(join(repository.folder, before.file), formatLock({ ...before, images, sizes }));

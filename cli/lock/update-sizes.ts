@@ -4,7 +4,7 @@ import { resolveManifest } from "../../shared/images/oci.ts";
 import { pinnedDigest } from "../../shared/render/images.ts";
 import type { ObjectFile } from "../build/content/manifests.ts";
 import { type ImageLock, imagesInFiles } from "../build/images/lock-file.ts";
-import { RegistryClient } from "../build/images/registry-client.ts";
+import { isExampleImage, RegistryClient } from "../build/images/registry-client.ts";
 import type { CliContext } from "../context.ts";
 import { fetchDocument } from "../images/publish-images.ts";
 
@@ -13,13 +13,11 @@ const PLATFORMS = ["linux/amd64", "linux/arm64"];
 
 /**
  * Returns the sizes for the lock of these files, and reads those that the lock lacks. People also
- * write digests by hand because this machine cannot reach the registry. So a registry is asked only
- * about the tags in `resolved`, which it has just resolved, or if this machine has a login for it.
+ * write digests by hand because this machine cannot reach the registry, so a failure is no error.
  */
 export async function updatedSizes(
   files: readonly ObjectFile[],
   lock: Pick<ImageLock, "images" | "sizes">,
-  resolved: readonly string[],
   { env, printNotes }: Pick<CliContext, "env" | "printNotes">,
 ): Promise<RecordedSizes> {
   const images = new Map<string, string>();
@@ -31,10 +29,9 @@ export async function updatedSizes(
   const registries = new RegistryClient(env);
   const record = async ([digest, image]: [string, string]): Promise<string[]> => {
     const [ref = ""] = image.split("@");
-    if (PLATFORMS.some((platform) => sizeKey(digest, platform) in sizes)) return [];
+    if (isExampleImage(ref) || PLATFORMS.some((platform) => sizeKey(digest, platform) in sizes)) return [];
     try {
-      if (resolved.includes(image) || (await registries.hasLogin(ref)))
-        Object.assign(sizes, await readSizes(registries, ref, digest));
+      Object.assign(sizes, await readSizes(registries, ref, digest));
       return [];
     } catch (error) {
       if (!(error instanceof AppError)) throw error;

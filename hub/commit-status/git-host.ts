@@ -50,7 +50,15 @@ export function gitHost(options: GitHostOptions): { send(status: CommitStatus): 
   };
   return {
     send: async (status) => {
-      for (const commit of [status.commit, ...(status.merges ?? [])]) await sendOne({ ...status, commit });
+      // A commit that the server refuses must not keep the others from getting their status.
+      const refusals: ServerRefusal[] = [];
+      for (const commit of [status.commit, ...(status.merges ?? [])]) {
+        await sendOne({ ...status, commit }).catch((error: unknown) => {
+          if (!(error instanceof ServerRefusal) || error.retryAfterMs > 0) throw error;
+          refusals.push(error);
+        });
+      }
+      if (refusals[0] !== undefined) throw refusals[0];
     },
     close: () => client.close(),
   };

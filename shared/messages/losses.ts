@@ -32,7 +32,7 @@ export function distinctLosses<Each extends Loss>(losses: readonly Each[]): Each
 }
 
 const PREDICATES: Readonly<Record<Loss["kind"], (what: string) => string>> = {
-  nodes: () => "no longer selects any node",
+  nodes: () => "does not select any node",
   pods: () => "no longer selects any Pod",
   port: (port) => `sends its port ${port} to a port that its Pods do not have`,
   backend: (backend) => `sends requests to ${backend}, which does not exist or has no Pods`,

@@ -1,4 +1,4 @@
-/** Kills and freezes the real hub during a rollout, while people watch it and send commands. */
+/** Kills, freezes and fails over the real hub during a rollout, while people use commands. */
 import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
@@ -7,7 +7,7 @@ import type { FleetView } from "../../shared/api/fleet.ts";
 import { type SimulatedFleet, simulatedFleet } from "../lab/demo/simulated-fleet.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { seeded } from "../support/clock.ts";
-import { waitFor, waitUntil } from "../support/wait.ts";
+import { PATIENCE_MS, waitFor, waitUntil } from "../support/wait.ts";
 
 const SEED = Number(process.env["SKERRY_SEED"] ?? 1);
 const OUTAGES = 8;
@@ -37,7 +37,7 @@ async function heldSites({ hub }: SimulatedFleet): Promise<string[]> {
   return sites.flatMap(({ id, heldSince }) => (heldSince === null ? [] : id));
 }
 
-test(`no command misleads while the hub is killed and frozen (seed ${SEED})`, async () => {
+test(`no command misleads while the hub is killed, frozen and replaced (seed ${SEED})`, async () => {
   const random = seeded(SEED);
   const fleet = await simulatedFleet(OUTAGES + 1, undo);
   await fleet.restart(0, []);
@@ -52,7 +52,9 @@ test(`no command misleads while the hub is killed and frozen (seed ${SEED})`, as
   const holds = new Map<string, Result>();
   for (const [index, { id }] of online.entries()) {
     // The first freeze lasts until the commands have given up, so that the hub reads them too late.
-    const isFreeze = index === 0 || random() < 0.3;
+    const isLast = index === OUTAGES - 1;
+    const isFreeze = index === 0 || (!isLast && random() < 0.3);
+    const failOver = isLast ? await fleet.addStandby() : null;
     const fault = sleep(index === 0 ? 0 : 120 * random()).then(() =>
       process.kill(fleet.hub.pid(), isFreeze ? "SIGSTOP" : "SIGKILL"),
     );
@@ -60,13 +62,17 @@ test(`no command misleads while the hub is killed and frozen (seed ${SEED})`, as
     await fault;
     await (index === 0 ? hold : sleep(2_000 * random()));
     if (isFreeze) process.kill(fleet.hub.pid(), "SIGCONT");
-    const restart = isFreeze ? null : fleet.restart(0, online);
+    const restart = isFreeze ? null : (failOver?.(online) ?? fleet.restart(0, online));
     // Whenever the hub answers, it knows the run.
-    await waitUntil(async () => {
-      const { code, output } = await start(fleet, "rollout ls").result;
-      expect(output).toMatch(code === 0 ? /1\.1\.0/ : /^unreachable: /);
-      return code === 0;
-    });
+    await waitUntil(
+      async () => {
+        const { code, output } = await start(fleet, "rollout ls").result;
+        expect(output).toMatch(code === 0 ? /1\.1\.0/ : /^unreachable: /);
+        return code === 0;
+      },
+      "the hub answers",
+      { withinMs: 2 * PATIENCE_MS },
+    );
     await restart;
     holds.set(id, await hold);
   }

@@ -44,6 +44,11 @@ export function parseImageReference(image: string): ImageReference | null {
   return isValid ? { host, repository, tag } : null;
 }
 
+/** Guides and templates use names that RFC 2606 reserves for examples. No registry has them. */
+export function isExampleImage(image: string): boolean {
+  return /(?:^|\.)example(?:\.(?:com|net|org))?(?::\d+)?$/.test(parseImageReference(image)?.host ?? "");
+}
+
 /** Holds the registry's answer after all redirects. */
 interface RegistryResponse {
   status: number;
@@ -135,14 +140,6 @@ export class RegistryClient {
     const response = await this.#get("GET", url, name, Math.max(size, MANIFEST_MAX_BYTES));
     if (response.body !== undefined) return response.body;
     throw partError(response, image, url);
-  }
-
-  /**
-   * Returns true if Docker or Podman has a login for the image's registry. No registry is asked.
-   */
-  async hasLogin(image: string): Promise<boolean> {
-    const name = parseImageReference(image);
-    return name !== null && (await this.#login(name.host)) !== null;
   }
 
   /** Asks once and without a login. Returns no headers if the server does not answer. */

@@ -72,15 +72,19 @@ async function restartAt(hub: HubClient, site: string, workload: string, options
   const { words, restarted } = await hub.repair(site, "restart", { workload, namespace, bundle, reason, who });
   if (restarted === undefined) return { site, result: "unknown", words };
   if (restarted.ready) return { site, result: "ready", words };
-  let problem: string | null = null;
-  while (performance.now() < end) {
+  const title = `${site}: ${restarted.kind} ${restarted.namespace}/${restarted.name} was restarted`;
+  let outcome: Outcome = { site, result: "not-ready", words };
+  while (performance.now() < end && outcome.result !== "ready") {
     await sleep(POLL_MS);
-    problem = await problemOf(hub, site, restarted).catch(formatError);
-    const title = `${site}: ${restarted.kind} ${restarted.namespace}/${restarted.name} was restarted`;
-    if (problem === null) return { site, result: "ready", words: `${title}, and is ready again` };
-    problem = `${title}, and has not come back: ${problem}`;
+    outcome = await problemOf(hub, site, restarted).then(
+      (problem): Outcome =>
+        problem === null
+          ? { site, result: "ready", words: `${title}, and is ready again` }
+          : { site, result: "not-ready", words: `${title}, and has not come back: ${problem}` },
+      (error: unknown) => ({ site, result: "unknown", words: `${title}, and its state is unknown: ${formatError(error)}` }),
+    );
   }
-  return { site, result: "not-ready", words: problem ?? words };
+  return outcome;
 }
 
 /** Returns null if the workload is healthy. */

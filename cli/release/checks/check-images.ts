@@ -16,7 +16,7 @@ import { readBundleSource } from "../../build/bundle-source.ts";
 import { combineErrors } from "../../build/error-list.ts";
 import type { Harm } from "../../build/harms.ts";
 import { readLock } from "../../build/images/lock-file.ts";
-import { RegistryClient } from "../../build/images/registry-client.ts";
+import { isExampleImage, RegistryClient } from "../../build/images/registry-client.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
 import { readCommittedText } from "../../git/repository.ts";
 import { type Image, ImagePlatforms } from "../../images/image-platforms.ts";
@@ -55,13 +55,8 @@ export async function checkImages(signing: SigningContext, plan: ReleasePlan, { 
   const registries = new RegistryClient(context.env);
   const platforms = new ImagePlatforms(registries);
   try {
-    // People also write digests by hand because this machine cannot reach the registry. So the
-    // registry of such an image is asked only about the less common architectures.
     const locked = Object.values((await readLock(draft)).images);
-    const uses = (await usesOf(signing, plan)).filter(
-      ({ image, architecture }) =>
-        imageMirror !== undefined || locked.includes(image.digest) || architecture !== "amd64",
-    );
+    const uses = (await usesOf(signing, plan)).filter(({ image }) => !isExampleImage(image.ref));
     if (!plan.isPublished && imageMirror !== undefined && (imageMirror.hub !== false || to !== undefined)) {
       const fresh = images.filter(
         (image) =>

@@ -3,13 +3,16 @@ import type { Assignment } from "../../../shared/messages/assignment.ts";
 import { JumpingClock } from "../../support/clock.ts";
 import { waitFor, waitUntil } from "../../support/wait.ts";
 import { assignmentSet } from "../hub-link/session-site.ts";
-import type { labSite } from "./lab-site.ts";
+import type { reconcilingSite } from "./reconciling-site.ts";
 import { siteLoop } from "./site-loop.ts";
 
 type LoopParts = Partial<Parameters<typeof siteLoop>[0]>;
 
 /** Runs the loop of a lab site. The test gives it assignments, and moves its clock. */
-export function assignedLoop(site: Awaited<ReturnType<typeof labSite>>, parts: LoopParts = {}) {
+export function assignedLoop(
+  site: Pick<ReturnType<typeof reconcilingSite>, "cache" | "kube" | "live" | "trust">,
+  parts: LoopParts = {},
+) {
   const clock = new JumpingClock();
   let items: Assignment[] = [];
   const loop = siteLoop({
@@ -29,6 +32,7 @@ export function assignedLoop(site: Awaited<ReturnType<typeof labSite>>, parts: L
   return {
     clock,
     cycle,
+    stop: () => loop.stop(),
     report: () => loop.latestReport(),
     waiting: () => loop.waitingUpdates().map(({ shown }) => shown),
     assign: async (...next: Assignment[]) => {

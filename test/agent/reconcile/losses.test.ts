@@ -8,7 +8,7 @@ import { IMAGE } from "../../shared/render/sample.ts";
 import { rootDocument } from "../../support/fleet.ts";
 import { assignedLoop } from "./assigned-loop.ts";
 import { deployment, labSite } from "./lab-site.ts";
-import { reach, rollBack, statefulSet, withPod } from "./recovery.ts";
+import { claim, reach, rollBack, statefulSet, withPod } from "./recovery.ts";
 import { revert } from "./undo.ts";
 
 type Site = Awaited<ReturnType<typeof labSite>>;
@@ -114,17 +114,41 @@ test("a key that another bundle mounts with `subPath` is missed", async () => {
   ]);
 });
 
-test.each([
-  ["nobody has created", [], ["CronJob shop/report cannot start a new Pod without ConfigMap shop/prices"]],
-  ["somebody has created at the site", [prices()], []],
-])("a CronJob that newly needs a ConfigMap that %s", async (_, present, losses) => {
+function report(pod: JsonObject, rest: JsonObject = {}): KubeObject {
+  const template = { spec: { restartPolicy: "Never", containers: [{ name: "report", image: IMAGE }], ...pod } };
+  const spec = { schedule: "0 0 1 * *", jobTemplate: { spec: { template } }, ...rest };
+  return { ...inShop("CronJob", "report", { spec }), apiVersion: "batch/v1" };
+}
+
+const READS_FILES = {
+  containers: [{ name: "report", image: IMAGE, volumeMounts: [{ name: "files", mountPath: "/files" }] }],
+  volumes: [{ name: "files", persistentVolumeClaim: { claimName: "files" } }],
+};
+
+test.each<[string, KubeObject, KubeObject[], string | null]>([
+  ["needs a missing ConfigMap", report(READS_PRICES), [], "cannot start a new Pod without ConfigMap shop/prices"],
+  ["needs a ConfigMap that somebody has created at the site", report(READS_PRICES), [prices()], null],
+  ["needs a missing claim", report(READS_FILES), [], "cannot start a new Pod without PersistentVolumeClaim shop/files"],
+  ["needs a claim that exists", report(READS_FILES), [claim("shop")], null],
+  ["selects no node", report({ nodeSelector: { disk: "sdd" } }), [], "does not select any node"],
+  ["is suspended", report({ ...READS_PRICES, nodeSelector: { disk: "sdd" } }, { suspend: true }), [], null],
+])("a new CronJob that %s", async (_, cronJob, present, loss) => {
   const site = await openShop();
   await reach(site, "committed", 1, [till()]);
-  for (const object of present) await site.kube.apply(object, { manager: "kubectl", force: true, dryRun: false });
-  const pod = { ...READS_PRICES, restartPolicy: "Never", containers: [{ name: "report", image: IMAGE }] };
-  const spec = { schedule: "0 0 1 * *", jobTemplate: { spec: { template: { spec: pod } } } };
-  const report = { ...inShop("CronJob", "report", { spec }), apiVersion: "batch/v1" };
-  expect(await lossesAfter(site, 2, [till(), report])).toEqual(losses);
+  const node = { apiVersion: "v1", kind: "Node", metadata: { name: "box", labels: { disk: "ssd" } } };
+  for (const object of [node, ...present]) await site.edit(object);
+  expect(await lossesAfter(site, 2, [till(), cronJob])).toEqual(loss === null ? [] : [`CronJob shop/report ${loss}`]);
+});
+
+test("a changed CronJob whose Pod the API server refuses is a loss, and an unchanged one is not tried", async () => {
+  const site = await openShop();
+  await lossesAfter(site, 1, [report({})]);
+  const asked = playAdmission(site, () => [403, 'pods "report" is forbidden: violates PodSecurity "baseline:latest"']);
+  expect(await lossesAfter(site, 2, [till(), report({})])).toEqual([]);
+  expect(asked).toEqual([]);
+  expect(await lossesAfter(site, 3, [till(), report({ hostNetwork: true })])).toEqual([
+    expect.stringMatching(/^CronJob shop\/report cannot get a new Pod .*PodSecurity/),
+  ]);
 });
 
 test("a revert ends a loss, and reports its own", async () => {

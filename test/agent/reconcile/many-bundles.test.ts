@@ -57,13 +57,24 @@ it("a cycle reads the store equally often for each bundle", async () => {
   expect(ten).toBeLessThan(5 * two);
 });
 
-it("an error in one bundle does not keep the others from being reconciled", async () => {
-  const reconcile = vi.spyOn(BundleReconciler.prototype, "reconcile").mockRejectedValueOnce(new Error("unexpected"));
-  onTestFinished(() => reconcile.mockRestore());
+it("an error in one bundle is reported for that bundle, and the cycle goes on with the others", async () => {
+  const { reconcile } = BundleReconciler.prototype;
+  const spy = vi.spyOn(BundleReconciler.prototype, "reconcile").mockImplementation(async function (
+    this: BundleReconciler,
+    context,
+  ) {
+    if (this.bundle === "pos-0") throw new Error("unexpected");
+    return await reconcile.call(this, context);
+  });
+  onTestFinished(() => spy.mockRestore());
   const counters = newCounters();
   const loop = startLoop(storeWith(3), counters);
-  await waitFor(() => expect(reconcile).toHaveBeenCalled());
+  await waitFor(() => expect(counters.cycles).toBeGreaterThan(0));
   await loop.stop();
-  expect(reconcile).toHaveBeenCalledTimes(3);
-  expect(counters.cycles).toBe(0);
+  const { items = [], problem } = loop.latestReport() ?? {};
+  expect(problem).toBeUndefined();
+  expect(items.filter(({ waitingOn }) => waitingOn?.includes("unexpected"))).toMatchObject([
+    { bundle: "pos-0", healthyFor: 0 },
+  ]);
+  expect(items).toHaveLength(3);
 });

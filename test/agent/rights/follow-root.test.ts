@@ -1,13 +1,12 @@
 import { expect, it } from "vitest";
-import type { Right } from "../../../agent/kube/kube.ts";
+import { KubeError, type Right } from "../../../agent/kube/kube.ts";
 import { RootFollower } from "../../../agent/rights/follow-root.ts";
 import { missingRights } from "../../../agent/rights/missing-rights.ts";
 import { rbacFor, rbacToFollow } from "../../../agent/rights/rbac-rules.ts";
 import { formatRef, type KubeObject, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { FakeClock } from "../../support/clock.ts";
-import { rootDocument, siteDocument } from "../../support/fleet.ts";
+import { rootDocument } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
-import { waitUntil } from "../../support/wait.ts";
 
 it("names the rights that the agent lacks", async () => {
   const { objects } = rbacFor(rootDocument().bundles, []);
@@ -16,7 +15,8 @@ it("names the rights that the agent lacks", async () => {
     asked.push(right);
     return right.resource !== "configmaps" && right.name !== "skerry-hold";
   };
-  expect(await missingRights(objects, { mayI })).toEqual([
+  const get = async () => ({ apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } });
+  expect(await missingRights(objects, { mayI, get })).toEqual([
     "delete configmaps in shop",
     "patch configmaps in shop",
     "watch leases.coordination.k8s.io in skerry-system",
@@ -42,81 +42,60 @@ it("an agent that follows gets a custom kind in the whole cluster, and other kin
   expect(resources(role)).toEqual(["configmaps", "helmcharts", "jobs", "pods", "pods/log", "events"]);
 });
 
-it("ends with the rights of the newest root, also if those of an older one take longer", async () => {
-  const older = rootDocument();
-  const newer = rootDocument({
-    bundles: older.bundles.map((each) => ({ ...each, kinds: ["*"], namespaces: ["signs"] })),
-  });
-  const firstAnswer = Promise.withResolvers<boolean>();
-  const answers = [firstAnswer.promise];
-  const applied: KubeObject[] = [];
-  const kube = {
-    mayI: async () => answers.pop() ?? true,
-    apply: async (object: KubeObject) => void applied.push(object),
-  } as unknown as ConstructorParameters<typeof RootFollower>[0]["kube"];
-  const follower = new RootFollower({ kube, clock: new FakeClock(0), log: quiet });
-  for (const root of [older, newer]) {
-    follower.follow(root, { bundles: ["*"] });
-    await new Promise(setImmediate);
-  }
-  firstAnswer.resolve(true);
-  await new Promise(setImmediate);
-  expect(applied).toEqual([older, newer].flatMap(({ bundles }) => rbacFor(bundles, []).objects));
-});
-
-it("applies the rights of a new root only where the agent may grant them", async () => {
-  const root = rootDocument();
-  const applied: string[] = [];
-  let mayEscalate = false;
-  let isBusy = true;
+/** `test/k8s/follow-rights.k8s.test.ts` has the cases that need a real API server. */
+function follower() {
   const clock = new FakeClock(0);
+  const server = { mayEscalate: true, refusal: null as KubeError | null, applied: [] as string[] };
   const kube = {
-    mayI: async () => mayEscalate,
+    mayI: async () => server.mayEscalate,
+    get: async () => null,
     apply: async (object: KubeObject) => {
-      if (isBusy) throw new Error("busy");
-      applied.push(formatRef(refOf(object)));
+      if (server.refusal !== null && refOf(object).namespace === "camera") throw server.refusal;
+      server.applied.push(formatRef(refOf(object)).replace(/^\S+ /, ""));
       return { object, created: true, warnings: [] };
     },
-  } as unknown as ConstructorParameters<typeof RootFollower>[0]["kube"];
-  const follower = new RootFollower({ kube, clock, log: quiet });
-  follower.follow(root, siteDocument());
-  await new Promise(setImmediate);
-  mayEscalate = true;
-  follower.follow(root, siteDocument());
-  await new Promise(setImmediate);
-  expect(applied).toEqual([]);
-  isBusy = false;
-  await waitUntil(() => {
-    clock.advance(60_000);
-    return applied.length > 0;
-  });
-  await waitUntil(() => applied.length === rbacFor(root.bundles, []).objects.length);
-  follower.stop();
-});
-
-it("a namespace that refuses its Role keeps no other namespace from getting its own", async () => {
+  };
+  const rights = new RootFollower({ kube, clock, log: quiet });
   const root = rootDocument({
     bundles: rootDocument().bundles.map((each) => ({ ...each, namespaces: ["camera", "till"] })),
   });
-  const applied = new Set<string>();
-  let isTerminating = true;
-  const clock = new FakeClock(0);
-  const kube = {
-    mayI: async () => true,
-    apply: async (object: KubeObject) => {
-      const { namespace } = refOf(object);
-      if (isTerminating && namespace === "camera") throw new Error("the namespace is being terminated");
-      applied.add(`${object.kind} in ${namespace}`);
-    },
-  } as unknown as ConstructorParameters<typeof RootFollower>[0]["kube"];
-  const follower = new RootFollower({ kube, clock, log: quiet });
-  follower.follow(root, { bundles: ["*"] });
-  await new Promise(setImmediate);
-  expect([...applied]).toEqual(expect.arrayContaining(["Role in till", "RoleBinding in till"]));
-  isTerminating = false;
+  /** Returns the objects that were applied. */
+  const follow = async (used: Record<string, "healthy" | "not healthy">): Promise<string[]> => {
+    await rights.follow(root, { bundles: ["*"] }, new Map(Object.entries(used)));
+    return server.applied.splice(0);
+  };
+  return { clock, server, rights, follow };
+}
+
+const OF_CAMERA = ["Namespace camera", "Role camera/skerry-agent", "RoleBinding camera/skerry-agent"];
+
+it("an agent with fixed rights applies none", async () => {
+  const { server, follow } = follower();
+  server.mayEscalate = false;
+  expect(await follow({ camera: "healthy" })).toEqual([]);
+});
+
+it("a namespace is created once a version uses it, and its rights are repaired while that is unhealthy", async () => {
+  const { clock, follow } = follower();
+  expect(await follow({})).not.toContain("Namespace camera");
+  expect(await follow({ camera: "healthy" })).toEqual(OF_CAMERA);
+  expect(await follow({ camera: "not healthy" })).toEqual([]);
   clock.advance(60_000);
-  await waitUntil(() => applied.has("RoleBinding in camera"));
-  follower.stop();
+  expect(await follow({ camera: "healthy" })).toEqual([]);
+  expect(await follow({ camera: "not healthy" })).toEqual(OF_CAMERA);
+});
+
+it("a namespace that refuses its Role keeps no other namespace from getting its own", async () => {
+  const { clock, server, rights, follow } = follower();
+  const used = { camera: "healthy", till: "healthy" } as const;
+  server.refusal = new KubeError("policy", "a policy forbids Roles here", { status: 403, reason: "Forbidden" });
+  expect(await follow(used)).toContain("RoleBinding till/skerry-agent");
+  expect(rights.refusalIn(["till"])).toBeNull();
+  expect(rights.refusalIn(["camera"])).toMatch(/rights in the namespace camera: .*a policy forbids Roles here/);
+  server.refusal = null;
+  clock.advance(rights.wakeIn() ?? 0);
+  expect(await follow(used)).toEqual(OF_CAMERA);
+  expect([rights.refusalIn(["camera"]), rights.wakeIn()]).toEqual([null, null]);
 });
 
 it("an agent that may start Pods may also read the Jobs of CronJobs, and the owners of an operator's Pods", () => {

@@ -42,6 +42,7 @@ async function fleetWith(reference: string) {
 test.each([
   ["a tag", ":1", false],
   ["a digest, at a registry for which there is a login", `@${IMAGE.digest}`, true],
+  ["a digest, at a public registry", `@${IMAGE.digest}`, false],
 ])("a release records the size of an image with %s, and asks only once", async (_, reference, hasLogin) => {
   const { registry, release, signedSizes } = await fleetWith(reference);
   await release(hasLogin);
@@ -52,11 +53,13 @@ test.each([
   expect(registry.asked).toEqual([]);
 });
 
-test("a digest without a login reaches no registry, and a size that is recorded later makes no version", async () => {
+test("a size that is recorded later makes no version", async () => {
   const { registry, release, signedSizes } = await fleetWith(`@${IMAGE.digest}`);
+  const { instead } = registry;
+  registry.instead = (_, response) => response.writeHead(500).end() !== undefined;
   await release(false);
-  expect(registry.asked).toEqual([]);
   expect(await signedSizes("linux/amd64")).toEqual([]);
+  registry.instead = instead;
   expect(await release(true)).not.toContain("published pos@1.4.3");
 });
 

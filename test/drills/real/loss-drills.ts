@@ -1,5 +1,6 @@
 /** These changes leave all Pods ready, so only the losses that a site reports can stop them. */
-import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { type JsonObject, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { podTemplatesOf } from "../../../shared/render/pod-template.ts";
 import { ask } from "../../lab/demo/cluster.ts";
 import { configMap } from "../../support/fleet.ts";
 import { clusterWide, inShop, pos, runs, till, workload } from "./objects.ts";
@@ -47,10 +48,17 @@ const LOSES_ITS_POD: Pick<RealDrill, "afterwards" | "afterSeconds"> = {
 };
 
 /** A controller retries a refused Pod by the real clock, so the drill asks the API server. */
-async function admitsTill({ cluster, node }: RealSite): Promise<boolean> {
-  const [deployment = {}] = await node.list("apps/v1 Deployment");
-  const pod = { ...objectAt(objectAt(deployment, "spec"), "template"), metadata: { name: "next" } };
+async function admitsPodOf({ cluster, node }: RealSite, type: string): Promise<boolean> {
+  const [object] = await node.list(type);
+  const pod = { spec: object && podTemplatesOf(object)[0]?.spec, metadata: { name: "next" } };
   return (await ask(cluster, "POST", `${PODS}?dryRun=All`, pod, "application/json")).status === 201;
+}
+
+const admitsTill = (site: RealSite): Promise<boolean> => admitsPodOf(site, "apps/v1 Deployment");
+
+function report(pod: JsonObject): KubeObject {
+  const template = { spec: { ...runs("works"), restartPolicy: "Never", ...pod } };
+  return inShop("batch/v1 CronJob", "report", { spec: { schedule: "0 0 1 * *", jobTemplate: { spec: { template } } } });
 }
 
 function shop(labels: JsonObject): KubeObject {
@@ -99,7 +107,15 @@ export const LOSS_DRILLS: readonly RealDrill[] = [
     running: pos(till(), scanner("linux")),
     released: pos(till(), scanner("Linux")),
     expected: REVERTED,
-    namedBy: /pos 2.0.0 is paused.*DaemonSet shop\/scanner no longer selects any node/,
+    namedBy: /pos 2.0.0 is paused.*DaemonSet shop\/scanner does not select any node/,
+  },
+  {
+    name: "Has a monthly CronJob whose Pod cannot start",
+    running: pos(till(), report({})),
+    released: pos(till(), report({ priorityClassName: "urgent" })),
+    works: (site) => admitsPodOf(site, "batch/v1 CronJob"),
+    expected: REVERTED,
+    namedBy: /pos 2.0.0 is paused.*CronJob shop\/report cannot get a new Pod .*urgent/,
   },
   {
     name: "Renames a ConfigMap, but not in its reader",

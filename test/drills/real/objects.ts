@@ -2,7 +2,7 @@
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { STUCK_LABEL, STUCK_VALUE } from "../../k8s/stages.ts";
 
-const PROGRAMS = ["works", "crashes", "missing", "arm64", "fills-disk"] as const;
+const PROGRAMS = ["works", "crashes", "arm64", "fills-disk"] as const;
 /** The name of an image tells the played node what its container does. */
 export type Program = (typeof PROGRAMS)[number];
 
@@ -39,7 +39,7 @@ export function till(pod: JsonObject = runs("works"), more: JsonObject = {}): Ku
   return workload("Deployment", "till", pod, more);
 }
 
-export function job(program: Program): JsonObject {
+function job(program: Program): JsonObject {
   return { spec: { template: podTemplate("job", { ...runs(program), restartPolicy: "Never" }) } };
 }
 

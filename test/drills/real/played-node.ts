@@ -91,8 +91,7 @@ export class PlayedNode {
       const addresses = { podIP, podIPs: [{ ip: podIP }] };
       return { phase, startTime: this.#now(), ...addresses, ...this.#readiness(ready), containerStatuses: [container] };
     };
-    const waiting =
-      program === "missing" ? { reason: "ImagePullBackOff", message: "not found" } : await this.#missingConfig(spec);
+    const waiting = await this.#missingConfig(spec);
     if (waiting !== null) return "containerStatuses" in status ? null : report("Pending", { waiting });
     const exitCode = { crashes: 1, arm64: 255 }[program as string] ?? 0;
     const times = { startedAt: this.#now(), finishedAt: this.#now() };

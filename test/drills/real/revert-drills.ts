@@ -2,8 +2,7 @@
 import { type JsonObject, type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { ask } from "../../lab/demo/cluster.ts";
 import { configMap } from "../../support/fleet.ts";
-import { waitUntil } from "../../support/wait.ts";
-import { clusterWide, inShop, job, MIGRATION, type Program, pos, runs, SCANNER, till, workload } from "./objects.ts";
+import { clusterWide, inShop, MIGRATION, type Program, pos, runs, SCANNER, till, workload } from "./objects.ts";
 import type { RealSite, Version } from "./real-fleet.ts";
 import type { RealDrill } from "./run-drill.ts";
 
@@ -18,18 +17,6 @@ function withScanner(program: Program): JsonObject {
 function camera(pod: JsonObject): Version {
   const priority = clusterWide("scheduling.k8s.io/v1 PriorityClass", "camera", { value: 1000 });
   return { objects: [priority, workload("Deployment", "camera", { ...pod, priorityClassName: "camera" })] };
-}
-
-function report(program: Program): KubeObject {
-  const spec = { schedule: "0 0 1 * *", concurrencyPolicy: "Forbid", jobTemplate: job(program) };
-  return inShop("batch/v1 CronJob", "report", { spec });
-}
-
-/** Kubernetes makes up for a missed run at once. */
-async function letMonthEnd({ cluster, node }: RealSite): Promise<void> {
-  const status = { lastScheduleTime: new Date(Date.now() - 32 * 86_400_000).toISOString() };
-  await ask(cluster, "PATCH", "/apis/batch/v1/namespaces/shop/cronjobs/report/status", { status });
-  await waitUntil(async () => (await node.list("batch/v1 Job")).length > 0, "the CronJob has started a Job");
 }
 
 function rights(...verbs: string[]): KubeObject[] {
@@ -119,15 +106,6 @@ export const REVERT_DRILLS: readonly RealDrill[] = [
     works: hasNo("networking.k8s.io/v1 NetworkPolicy"),
     expected: UNNOTICED,
     namedBy: ANY_TROUBLE,
-  },
-  {
-    name: "Has a monthly CronJob whose image is missing",
-    running: pos(till(), report("works")),
-    released: pos(till(), report("missing")),
-    afterwards: letMonthEnd,
-    works: hasNo("batch/v1 Job"),
-    expected: UNNOTICED,
-    namedBy: /is paused|unhealthy|report/,
   },
   {
     name: "Needs a migration that a skipped site has missed",

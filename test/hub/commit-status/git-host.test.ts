@@ -117,3 +117,10 @@ test.each([401, 404, 422, 500])("the answer %i is an error without the token in 
   expect(error).toMatchObject({ code: "unreachable" });
   expect(JSON.stringify(error) + String(error)).not.toContain("t0ken");
 });
+
+test("a commit that the server refuses does not keep the merges before it from getting their status", async () => {
+  answer = () => ({ status: requests.length === 1 ? 422 : 201, body: "{}" });
+  const merge = "b".repeat(40);
+  await expect(send("github", { merges: [merge] })).rejects.toThrow(/422/);
+  expect(requests.at(-1)?.path).toContain(merge);
+});

@@ -39,6 +39,8 @@ export interface RunningFleet {
   sites: readonly SimulatedSite[];
   /** Starts the hub again with a clock that is this far in the past, and connects these sites. */
   restart(agoMs: number, online: readonly SimulatedSite[]): Promise<void>;
+  /** Starts a second hub, which stands by. The result kills the leader, and waits for the other. */
+  addStandby(): Promise<(online: readonly SimulatedSite[]) => Promise<void>>;
   connect(sites: readonly SimulatedSite[]): Promise<void>;
   /** Clones the fleet repository, and puts an operator's keys into `config`. Returns the clone. */
   clone(): Promise<string>;
@@ -103,6 +105,7 @@ async function fleetIn(dir: string, count: number, programs: string, undo: Undo)
   const root = retailerRoot({ url: `mqtts://${HUB_NAME}:443`, ca });
   const configFile = join(dir, "hub.yaml");
   writeFileSync(configFile, hubConfig(root, gitUrl, ports));
+  const args = ["run", "--config", configFile];
   let agoMs = 0;
   const clock: Clock = { ...systemClock, now: () => Date.now() - agoMs };
   // A large fleet sends five reports a second.
@@ -138,11 +141,22 @@ async function fleetIn(dir: string, count: number, programs: string, undo: Undo)
       if (isLater) skipTime(join(dir, "hub/hub.db"), clock.now(), online);
       const env = { SKERRY_TEST_CLOCK: `${clock.now()} ${Date.now()}` };
       const node = [process.execPath, ...(ms > 0 ? [PAST_CLOCK] : [])];
-      const args = ["run", "--config", configFile];
       program = startProgram("the hub", join(programs, "skerry-hub.js"), args, join(dir, "hub.log"), env, node);
       await program.line(({ msg }) => msg === "ready", PATIENCE_MS);
       for (const site of sites) site.isInstant = ms > 0;
       await connect(online);
+    },
+    addStandby: async () => {
+      const standby = startProgram("the standby", join(programs, "skerry-hub.js"), args, join(dir, "standby.log"));
+      undo.add(() => standby.stop());
+      await standby.line(({ msg }) => /stand/.test(String(msg)), PATIENCE_MS);
+      return async (online) => {
+        await program?.kill();
+        await stop();
+        program = standby;
+        await standby.line(({ msg }) => msg === "ready", 2 * PATIENCE_MS);
+        await connect(online);
+      };
     },
     clone: async () => {
       const clone = join(dir, "clone");

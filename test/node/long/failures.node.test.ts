@@ -45,6 +45,19 @@ test.concurrent.each([
   await kubectl("patch", "cronjob", name, "--patch", '{"spec":{"suspend":true}}');
 });
 
+test.concurrent("a monthly CronJob whose image is missing is never installed, and its run pauses", async () => {
+  const image = await registry.pushApp("monthly:1", { script: "true" });
+  const cronJobWith = (used: string): string => {
+    const template = { spec: { restartPolicy: "Never", containers: [{ name: "monthly", image: used }] } };
+    const spec = { schedule: "0 0 1 * *", jobTemplate: { spec: { template } } };
+    return stringify({ apiVersion: "batch/v1", kind: "CronJob", metadata: metadata("monthly"), spec });
+  };
+  await shop.deploy("app-monthly", "1.0.0", cronJobWith(image));
+  await fleet.release("app-monthly", "2.0.0", cronJobWith(image.replace(/sha256:.*/, `sha256:${"0".repeat(64)}`)));
+  await untilHubSays("rollout status app-monthly", /paused/i, "2.0.0", "monthly:1");
+  expect(await kubectl("get", "cronjob", "monthly", "-o", "yaml")).toContain(image);
+});
+
 test.concurrent.each([
   ["spool", 0],
   ["cache", 1],
