@@ -260,6 +260,7 @@ release:
   - revert-sources.ts
   - review-release.ts
   - run-release.ts
+  - sign-corrections.ts
   - signatures/signed-before.ts
   - versions/choose-version.ts
   - versions/reverted-content.ts
@@ -297,12 +298,13 @@ secrets:
   - set-entry.ts
   - values-file.ts
 
-# Compare all files with what is published, for `skerry plan` and `skerry apply`.
+# Compare all files with what is published, for `skerry plan`, `apply` and `release`.
 apply:
   - compare-fleet.ts
   - comparison.ts
   - fleet-files.ts
   - plan-text.ts
+  - release-folder.ts
 
 # Render a repository of Flux or Argo CD (`old`, `flux`, `argo`), and turn each application into a
 # bundle with the same objects (`convert`). `fleet` decides which clusters there are, and how they

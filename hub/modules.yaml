@@ -97,6 +97,7 @@ rollout:
   - requests/record-revert.ts
   - requests/revert-bundle.ts
   - requests/revert-target.ts
+  - requests/reverted-values.ts
   - requests/site-requests.ts
   - requests/start-run.ts
   - requests/succession.ts

@@ -133,7 +133,7 @@ const JUDGES: Readonly<Record<PossibleLoss["kind"], Judge>> = {
   refused: (_, { cluster, namespace }) => judgeQuotas(namespace, cluster),
 };
 
-/** Names the objects, keys and volume claims without which a new Pod of the workload cannot start. */
+/** Names the objects, keys and volume claims without which a new Pod cannot start. */
 export function needsAndClaimsOf(workload: KubeObject): string[] {
   const { namespace } = refOf(workload);
   return [...needsOf(workload), ...mountedClaims(workload).map((name) => `PersistentVolumeClaim ${namespace}/${name}`)];

@@ -1,13 +1,8 @@
 import type { CelProgram } from "../../shared/kubernetes/cel.ts";
+import { whyDeletionHangs } from "../../shared/kubernetes/hanging-namespace.ts";
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { isCustomKind } from "../../shared/kubernetes/health-checked-kinds.ts";
-import {
-  groupKindOf,
-  type JsonObject,
-  type KubeObject,
-  objectAt,
-  objectsAt,
-} from "../../shared/kubernetes/kube-object.ts";
+import { groupKindOf, type JsonObject, type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { celHealth } from "./cel-health.ts";
 import { condition, conditionProblem, failed, generationIn, isTrue, progressing, withReason } from "./conditions.ts";
 import { apiService, claim, definition, namespace, service, signingRequest, volume } from "./health-builtin-kinds.ts";
@@ -120,15 +115,4 @@ function conditionsHealth({ metadata }: KubeObject, _spec: JsonObject, status: J
 export function mayLackStatus(object: KubeObject): boolean {
   const isKnown = RULES.has(groupKindOf(object));
   return !isKnown && isCustomKind(object.apiVersion) && Object.keys(objectAt(object, "status")).length === 0;
-}
-
-/** `NamespaceContentRemaining` is left out, because every deletion has it while its Pods stop. */
-const HANGING = /^Namespace(?:Deletion\w+Failure|FinalizersRemaining)$/;
-
-/** Quotes the conditions of a Namespace whose deletion hangs. Returns null for any other object. */
-export function whyDeletionHangs(object: KubeObject): string | null {
-  const causes = objectsAt(objectAt(object, "status"), "conditions").filter(
-    ({ type, status }) => status === "True" && HANGING.test(String(type)),
-  );
-  return causes.length === 0 ? null : causes.map(({ message }) => String(message)).join("; ");
 }

@@ -1,5 +1,6 @@
 import { checksOf, coversRequest, EXEMPTION_CONDITION, isGuard } from "../../shared/kubernetes/admission.ts";
 import { hasForeignData } from "../../shared/kubernetes/foreign-data.ts";
+import { whyDeletionHangs } from "../../shared/kubernetes/hanging-namespace.ts";
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { isHelmChart } from "../../shared/kubernetes/helm-releases.ts";
 import { isPartOfK3s, keepMarkOf } from "../../shared/kubernetes/keep-marks.ts";
@@ -31,7 +32,7 @@ import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import { caBundlesOf } from "./ca-bundles.ts";
 import { condition } from "./conditions.ts";
 import type { Fingerprinter } from "./fingerprint.ts";
-import { healthOf, mayLackStatus, whyDeletionHangs } from "./health.ts";
+import { healthOf, mayLackStatus } from "./health.ts";
 import { hasMissedDeadline } from "./health-workloads.ts";
 import { helmFactsOf, helmJobHealth, helmJobOf } from "./helm-job.ts";
 import { mayBeInTheWay } from "./in-the-way.ts";

@@ -1,10 +1,10 @@
 import type { RootDocument } from "../../shared/documents/root.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { formatError } from "../../shared/errors.ts";
+import { whyDeletionHangs } from "../../shared/kubernetes/hanging-namespace.ts";
 import { type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { type Kube, KubeError, type KubeErrorClass, type Rights } from "../kube/kube.ts";
-import { whyDeletionHangs } from "../observe/health.ts";
 import { delegationsFor } from "./delegations-for.ts";
 import { rbacToFollow } from "./rbac-rules.ts";
 

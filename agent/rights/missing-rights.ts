@@ -10,8 +10,8 @@ export const GRANT_COMMAND = `${inAgentPod("rbac")} | kubectl apply -f -`;
 
 /**
  * Describes the permissions in these Roles and ClusterRoles that the agent lacks. It is enough to
- * check one verb of each rule, because `rbac` and `install` grant whole rules. No right is missing in
- * a namespace that does not exist, or is being deleted.
+ * check one verb of each rule, because `rbac` and `install` grant whole rules. No right is missing
+ * in a namespace that does not exist, or is being deleted.
  */
 export async function missingRights(
   objects: readonly KubeObject[],

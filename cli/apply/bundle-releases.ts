@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Rollout } from "../../shared/documents/rollout.ts";
 import { delegationFor } from "../../shared/documents/root.ts";
-import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError, allErrorsIn } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { readBundle } from "../build/build-bundle.ts";
@@ -15,16 +15,13 @@ import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { imagesInFiles } from "../build/images/lock-file.ts";
 import type { Draft } from "../checkout/draft.ts";
 import { rolloutRule } from "../checkout/half-signed.ts";
-import { refuseNewSecrets } from "../checkout/print-commit.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { type PublishedVersion, readHistory, readSignedManifest } from "../git/bundle-history.ts";
 import { readCommittedText } from "../git/repository.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
-import type { ChangeLine } from "../inspect/field-changes.ts";
 import type { VersionContent } from "../inspect/versions.ts";
 import { findVersion } from "../inspect/versions.ts";
 import { causesOf } from "../release/cause-commits.ts";
-import { describeRelease, plannedContent, stopSentence } from "../release/describe-version.ts";
 import {
   type BuiltRelease,
   buildRelease,
@@ -33,10 +30,9 @@ import {
   releaseAs,
   withVersionInSource,
 } from "../release/plan-release.ts";
-import { bundleRule, checkContent, reviewRelease } from "../release/review-release.ts";
+import { bundleRule, checkContent } from "../release/review-release.ts";
 import { signRelease } from "../release/run-release.ts";
 import { hasContentOf } from "../release/versions/choose-version.ts";
-import { differentValues } from "../secrets/different-values.ts";
 import { chooseVersions, publishedVersion, type VersionMove } from "./choose-versions.ts";
 import {
   attempt,
@@ -48,18 +44,17 @@ import {
   touches,
   withOneSigner,
 } from "./comparison.ts";
-import { describeMove, moveTitle } from "./describe-move.ts";
-import { diffAtSites } from "./describe-sites.ts";
+import { moveTitle } from "./describe-move.ts";
 import { rolloutAtBase } from "./fleet-files.ts";
 import { promoteWaiting } from "./promotion-steps.ts";
 import { listOfRelease, planPromotions, type RolloutPromotion, startsNewVersion } from "./promotions.ts";
 import { collecting, remindersAmong } from "./reminders.ts";
 import { noteBuildSettings } from "./review-notes.ts";
+import { reviewVersion } from "./review-version.ts";
 import { noRollbackText, type PastVersion, rollbackRemarks, type TrackedRollout, trackRollouts } from "./rollbacks.ts";
 import { RunPreview } from "./run-preview.ts";
-import type { SiteMove } from "./site-objects.ts";
 import { noteOwnBranch, noteUnlocked, rangesOf } from "./unlocked-sources.ts";
-import { noteOverridden, otherRollouts } from "./unreached-sites.ts";
+import { noteOverridden } from "./unreached-sites.ts";
 import { readWaitingFile } from "./waiting-files.ts";
 
 export async function compareBundle(fleet: Comparison, folder: SourceFolder, runs: RunPreview): Promise<void> {
@@ -298,50 +293,23 @@ async function releaseStep(
   // delays begin at the version's commit, so that commit must not be an old one.
   const hasDelays = !isRollback && built.manifest.scope.some(({ after }) => after !== undefined);
   const plan = hasDelays ? await withVersionInSource(chosen) : chosen;
-  const review = await reviewRelease(signing, plan, starting, {}, differentValues);
-  await refuseNewSecrets(draft.folder, [...plan.draft.edits.keys()], plan.draft.edits);
-  const next = {
-    ...built.manifest,
-    version,
-    seq: Number.MAX_SAFE_INTEGER,
-    createdAt: formatTimestamp(signing.context.now),
-  };
-  const target = publishedVersion(release, version) ?? { manifest: next, digest: built.digest };
-  const paths = [...draft.paths, ...rollouts.map(({ file }) => file)];
-  const shown = { before, after: plannedContent(plan), target, history: plan.history, paths };
-  const [preface, changes]: [ChangeLine[], ChangeLine[]] = [[], []];
-  const [sites, effects] = [new Map<string, SiteMove>(), new Set<string>()];
-  let stops: string | undefined;
-  let rollsBack: Step["rollsBack"];
-  for (const rollout of rollouts) {
-    const values = [(await rolloutAtBase(comparison, rollout.file))?.values, rollout.spec.values];
-    if (!isRollback) stops ??= stopSentence(before, built, values);
-    const by = isRollback ? "rollback" : "apply";
-    const { schedule, ...moved } = await describeMove(comparison, rollout, { ...shown, by }, runs);
-    const remarks = isRollback ? await rollbackRemarks(comparison, rollout, version, runs) : [];
-    const isStarting = starting.includes(rollout);
-    if (!isStarting) runs.starting.delete(rollout.name);
-    for (const line of isStarting ? [schedule, ...remarks] : [`${rollout.name}: not yet`]) effects.add(line);
-    preface.push(...moved.preface);
-    for (const line of moved.changes) changes.push(line);
-    for (const site of moved.sites) sites.set(site.id, site);
-    if (rollsBack !== "partly") rollsBack = moved.rollsBack;
+  const remarksOn = async (rollout: TrackedRollout, schedule: string): Promise<string[]> => {
     const obstacle = obstacles?.get(rollout);
-    if (obstacle !== undefined && isStarting)
+    if (obstacle !== undefined)
       comparison.notice("no rollback", draft.paths, noRollbackText(rollout, obstacle, schedule));
-  }
+    return isRollback ? await rollbackRemarks(comparison, rollout, version, runs) : [];
+  };
+  const { review, ...reviewed } = await reviewVersion(
+    comparison,
+    { plan, rollouts, toSign: starting, isRollback, undoesChange: isRevert, mirror: {}, remarksOn },
+    runs,
+  );
   noteReplacedVersions(comparison, release, { version, rollouts });
-  const moved = release.rollouts.map((each) => each.name);
-  const others = await otherRollouts(comparison, { ...shown, moved, isRevert, paths: draft.paths }, runs);
   const ofMoves = starting.length === 0 ? null : rolloutRule(root);
   const step: Step = {
-    title: moveTitle(name, before?.manifest.version, version, rollsBack),
+    ...reviewed,
+    title: moveTitle(name, before?.manifest.version, version, reviewed.rollsBack),
     bundle: name,
-    changes: [...preface, ...describeRelease(plan, review, diffAtSites([...sites.values()])), ...changes],
-    effects: [...effects, ...others],
-    rollsBack,
-    stops,
-    paths,
     keys: [
       keysOfRule(signing, name, plan.isPublished ? withOneSigner(bundleRule(root, name)) : bundleRule(root, name)),
       ...(ofMoves === null ? [] : [keysOfRule(signing, "rollout files", ofMoves)]),

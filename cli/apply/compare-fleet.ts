@@ -1,4 +1,3 @@
-import { AppError } from "../../shared/errors.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { HubClient } from "../hub-client.ts";
 import { readPolicySettings, SETTINGS_FILE } from "../policies/policy-settings.ts";
@@ -9,6 +8,7 @@ import { compareSites } from "./compare-sites.ts";
 import { attempt, type Comparison, type Receiver } from "./comparison.ts";
 import { deliverRecords } from "./deliver-records.ts";
 import { readFolders, readRolloutFiles } from "./fleet-files.ts";
+import { readHub } from "./read-hub.ts";
 import { noteChangedChecks, noteDroppedBundles, noteUnselectedSites } from "./review-notes.ts";
 import { compareRollouts, noteDeletions } from "./rollout-edits.ts";
 import { RunPreview } from "./run-preview.ts";
@@ -51,26 +51,5 @@ export async function compareFleet(
     if (change.catchesUp) await attempt(receiver, [], () => compareSites(comparison, runs));
   } finally {
     await client.close();
-  }
-}
-
-async function readHub(client: HubClient, { notice }: Receiver, dryRun: boolean): Promise<Comparison["hub"]> {
-  try {
-    if (!(await client.isInUse())) throw new AppError("usage", "run `skerry login`, or set SKERRY_TOKEN");
-    // Few plans need the runs. `apply` must know them as they were before its own steps.
-    const { runs, ...list } = await (dryRun ? client.rolloutsWithoutRuns() : client.rollouts({ last: 1 }));
-    return {
-      client,
-      ...list,
-      readRuns: async (rollout) => (dryRun ? (await client.rollouts({ rollout, last: 1 })).runs : runs),
-    };
-  } catch (error) {
-    if (!(error instanceof AppError)) throw error;
-    notice(
-      "not checked",
-      [],
-      `only the hub knows what the sites run, their floors, freezes and stopped versions; ${error.message}`,
-    );
-    return null;
   }
 }

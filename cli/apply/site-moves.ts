@@ -82,7 +82,23 @@ export async function sitesOfRun(
       : `${name} has ${version} at ${same.length} of ${formatCount(sites.length, "site")}${replaces}. These sites get all changes since ${version}`,
   );
   const behind = late.length === 0 ? [] : [`another version runs at ${someOf(late.toSorted())}, where more may change`];
-  return { sites, preface: weighted("vital", [...starts, ...behind]) };
+  return { sites, preface: weighted("vital", [...starts, ...behind, ...pendingValues(name, run)]) };
+}
+
+/** The diff shows each site with its newest record, which it may not run yet. */
+function pendingValues(rollout: string, run: RunView | undefined): string[] {
+  const { olderValues = [], revertedValues = [] } = run ?? {};
+  const reverted = new Set(revertedValues);
+  const pending = olderValues.filter((site) => !reverted.has(site));
+  const lines: string[] = [];
+  if (pending.length > 0) lines.push(`this also brings the values or secrets that wait for ${someOf(pending)}`);
+  if (reverted.size > 0) {
+    const start = `skerry rollout start ${rollout} --records-only`;
+    lines.push(
+      `the reverted values stay away from ${someOf(revertedValues)}, unless the version has a new variable for them; \`${start}\` brings them`,
+    );
+  }
+  return lines;
 }
 
 /** Thousands of sites ask for the same few versions, so Git is asked only once for each. */

@@ -40,7 +40,7 @@ import { combineErrors, ErrorList } from "./error-list.ts";
 import type { Acceptance, Harm } from "./harms.ts";
 import { positionInHistory, positionOfDraft, requireDelegation } from "./history-position.ts";
 import { phasesWithHooks } from "./hook-phases.ts";
-import { mayCutLink, withHubCheck } from "./hub-check.ts";
+import { mayCutLink, uncheckedLinkChanges, withHubCheck } from "./hub-check.ts";
 import { pinImages, readLock, setImageTags } from "./images/lock-file.ts";
 import { markReruns } from "./job-reruns.ts";
 import { highestMinAgent, minAgentForKeys, minAgentForPatches } from "./min-agent.ts";
@@ -204,6 +204,7 @@ export async function tryBuild(
   if (rendered.needed !== null) errors.add([new MissingRights(rendered.needed, root, folder.path)]);
   warnings.push(...rendered.warnings);
   const history = await readHistory(source.name);
+  const objects = files.map(({ object }) => object);
   const harms = [
     ...(bundle.harms ?? []),
     ...compiled.harms,
@@ -211,9 +212,9 @@ export async function tryBuild(
     ...overwrittenObjects(open),
     ...keysInConfigMaps(open),
     ...(await newStorageVersions(repository, history.versions[0], files)),
+    ...(await uncheckedLinkChanges(repository, { source, policy }, objects, history.versions)),
   ];
   const checked = withHubCheck(source, policy);
-  const objects = files.map(({ object }) => object);
   const needsHubCheck = checked !== null && (await mayCutLink(repository, objects, history.versions));
   const { commit } = repository;
   // The sizes count as inputs, because they say nothing about the content, and make no new version.

@@ -11,6 +11,7 @@ import { combineErrors } from "./error-list.ts";
 
 /** The manual has a row for each kind. */
 export const HARM_KINDS = [
+  "cut-link",
   "install-job",
   "loss",
   "missing-platform",
@@ -19,6 +20,7 @@ export const HARM_KINDS = [
   "reverted",
   "skipped-migration",
   "storage-version",
+  "takeover",
   "unreplaced-variable",
   "unsafe-move",
   "unseen-change",

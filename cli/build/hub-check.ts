@@ -6,49 +6,85 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { hubCheckOf } from "../../shared/documents/health-check.ts";
-import { type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { podTemplatesOf } from "../../shared/render/pod-template.ts";
 import type { PublishedVersion } from "../git/bundle-history.ts";
 import { findBlobs, type Repository } from "../git/repository.ts";
 import type { BundleSource } from "./bundle-source.ts";
+import { type Harm, subjectOf } from "./harms.ts";
 import { highestMinAgent, minAgentForKeys } from "./min-agent.ts";
 
 /** Holds the settings of a manifest that the check changes. */
 type Settings = Pick<BundleManifest, "health" | "minAgent">;
 
+type Policy = Settings & Pick<BundleManifest, "drift" | "phases">;
+
 /** A late site skips versions, so not only the version that drops an object needs the check. */
 const LATE_BY_MS = 30 * 86_400_000;
 
 /**
- * Returns the settings with the check, or null if bundle.yaml has its own or declines it. A version
- * that cannot roll back gains nothing by the check, and a new agent has a trial of its own.
+ * Returns the settings with the check, or null if bundle.yaml has its own or declines it. A site
+ * cannot roll back after a `noReturn` phase, and a new agent has a trial of its own.
  */
-export function withHubCheck(
-  source: BundleSource,
-  policy: Settings & Pick<BundleManifest, "drift" | "phases">,
-): Settings | null {
+export function withHubCheck(source: BundleSource, policy: Policy): Settings | null {
   const { checks = [] } = policy.health;
-  const canRollBack = source.floor !== "this" && policy.phases?.some(({ noReturn }) => noReturn) !== true;
-  if (!source.hubCheck || !canRollBack || source.name === "agent" || hubCheckOf(checks) !== undefined) return null;
+  if (!wantsCheck(source) || hasNoReturn(policy) || hubCheckOf(checks) !== undefined) return null;
   const name = checks.some((check) => check.name === "link") ? "link-to-hub" : "link";
   const health = { ...policy.health, checks: [...checks, { name, hub: {} }] };
   return { health, ...highestMinAgent(policy.minAgent, minAgentForKeys({ health, drift: policy.drift })) };
 }
 
+function wantsCheck({ hubCheck, name }: BundleSource): boolean {
+  return hubCheck && name !== "agent";
+}
+
+function hasNoReturn({ phases = [] }: Policy): boolean {
+  return phases.some(({ noReturn }) => noReturn);
+}
+
+/** Returns a harm if a version that no check can roll back adds, changes or drops such an object. */
+export async function uncheckedLinkChanges(
+  repository: Repository,
+  { source, policy }: { source: BundleSource; policy: Policy },
+  objects: readonly KubeObject[],
+  published: readonly PublishedVersion[],
+): Promise<Harm[]> {
+  if (!wantsCheck(source) || !hasNoReturn(policy)) return [];
+  const now = objects.filter(affectsNetwork);
+  const before = (await objectsOf(repository, published.slice(0, 1))).filter(affectsNetwork);
+  const changed = [...now, ...before].filter((object) =>
+    [now, before].some((side) => !side.some((other) => equalJson(object, other))),
+  );
+  const [first] = changed;
+  if (first === undefined) return [];
+  return [
+    {
+      kind: "cut-link",
+      subject: subjectOf(first),
+      details: changed,
+      message: `the change of ${formatRef(refOf(first))} can cut a site's link, and the \`noReturn\` phase keeps the site from rolling back`,
+      fix: "release that change in a version without `noReturn`, or in a bundle of its own",
+    },
+  ];
+}
+
 /** Returns true if the objects, or the loss of those of a recent version, can cut a site off. */
 export async function mayCutLink(
-  { folder }: Repository,
+  repository: Repository,
   objects: readonly KubeObject[],
   published: readonly PublishedVersion[],
 ): Promise<boolean> {
-  if (objects.some(affectsNetwork)) return true;
+  return objects.some(affectsNetwork) || (await objectsOf(repository, recentVersions(published))).some(affectsNetwork);
+}
+
+async function objectsOf({ folder }: Repository, versions: readonly PublishedVersion[]): Promise<KubeObject[]> {
   const files = new Map(
-    recentVersions(published).flatMap(({ commit, manifest }) =>
+    versions.flatMap(({ commit, manifest }) =>
       manifest.files.map(({ path, sha256 }) => [sha256, `${commit}:files/${path}`] as const),
     ),
   );
   const blobs = await findBlobs(folder, [...files.values()]);
-  return blobs.some((blob) => blob !== null && files.has(sha256Hex(blob)) && affectsNetwork(JSON.parse(String(blob))));
+  return blobs.filter((blob) => blob !== null && files.has(sha256Hex(blob))).map((blob) => JSON.parse(String(blob)));
 }
 
 /** Counts back from the newest version, so that the day of a build does not matter. */

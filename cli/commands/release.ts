@@ -6,6 +6,7 @@ import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { RELEASE_TRAILER } from "../../shared/source/cause-trailer.ts";
+import { release } from "../apply/release-folder.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { splitImage } from "../build/images/image-name.ts";
@@ -19,8 +20,6 @@ import type { HubOptions } from "../hub-client.ts";
 import { HubClient } from "../hub-client.ts";
 import { outlastHub } from "../inspect/outlast-hub.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
-import { release } from "../release/run-release.ts";
-import { differentValues } from "../secrets/different-values.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { collect, withHubAddress, withMessageOption } from "./options.ts";
 import { findRun, IN_PROGRESS, watchRollout } from "./rollout/status.ts";
@@ -114,7 +113,7 @@ export function releaseCommand(context: CliContext): Command {
         secondKey,
         accept,
       };
-      const plan = await errors.attempt(() => release(signing, request, options, differentValues), null);
+      const plan = await errors.attempt(() => release(signing, request, options), null);
       if (plan !== null) plans.push(plan);
     }
     const faults = errors.sorted();

@@ -1,7 +1,9 @@
 /** This file finds what the rollouts' versions and the bundle.yaml files declare about sites. */
 import { join } from "node:path";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import type { LabelSelector } from "../../shared/documents/schema-types.ts";
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import { type LabelSelector, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import type { VariableDeclaration } from "../../shared/documents/variable.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
@@ -12,7 +14,9 @@ import { openRepository, type Repository } from "../git/repository.ts";
 import { readText } from "../sign/signed-files.ts";
 
 /** `sites` is the selector of the rollout that names the version. A bundle.yaml has none. */
-export type DeclaredVersion = Pick<BundleManifest, "name" | "scope" | "variables"> & { sites?: LabelSelector };
+export type DeclaredVersion = Pick<BundleManifest, "name" | "version" | "scope" | "variables" | "secretVariables"> & {
+  sites?: LabelSelector;
+};
 
 /** The key is a name such as `pos/PUMPS`. */
 export type DeclaredVariables = ReadonlyMap<string, VariableDeclaration>;
@@ -38,12 +42,20 @@ export async function readDeclaredVersions(folder: string): Promise<DeclaredVers
     if (manifest !== undefined && manifest.remove !== true) versions.push({ ...manifest, sites });
   };
   const ofSource = async (file: string): Promise<void> => {
-    const { name, policy } = readBundleSource(await readText(join(folder, file)), file);
-    if (policy.remove !== true) versions.push({ name, ...policy });
+    const { name, version, policy } = readBundleSource(await readText(join(folder, file)), file);
+    if (policy.remove !== true) versions.push({ name, version, ...policy });
   };
   for (const name of await listFolder(join(folder, "rollouts")))
     if (name.endsWith(".yaml")) await ignored.attempt(() => ofRollout(`rollouts/${name}`), undefined);
   for (const name of await listFolder(join(folder, "bundles")))
     await ignored.attempt(() => ofSource(`bundles/${name}/bundle.yaml`), undefined);
   return versions;
+}
+
+export function reaches(
+  { name, scope, sites = {} }: DeclaredVersion,
+  { labels, bundles, retired }: Pick<SiteRecord, "labels" | "bundles"> & { retired?: boolean | undefined },
+): boolean {
+  const isSelected = matchesLabels(sites, labels) && scope.some((entry) => matchesLabels(entry.sites, labels));
+  return retired !== true && matchesAnyPattern(bundles, name) && isSelected;
 }

@@ -36,6 +36,8 @@ export interface AcceptOptions {
   newValues?: (machine: AcceptedBox) => readonly string[];
   /** Returns the columns without which a new site would refuse a bundle. */
   lacks?: (row: ListedSite) => readonly string[];
+  /** Returns the secret variables that a new site needs, and for which it would get no value. */
+  lacksSecrets?: (row: ListedSite) => readonly { bundle: string; name: string }[];
   /** If this is true, sites that have a record get new keys. */
   replace: boolean;
   /** These report keys belong to machines that were replaced, and may have been stolen. */
@@ -45,7 +47,7 @@ export interface AcceptOptions {
 /** Decides which machines become sites. Nothing that the hub says is trusted. */
 export function planAccept(
   { sites, isShared, boxes, rejected }: Candidates,
-  { records, only, withSecrets, newValues, lacks, replace, replaced = new Set() }: AcceptOptions,
+  { records, only, withSecrets, newValues, lacks, lacksSecrets, replace, replaced = new Set() }: AcceptOptions,
 ): AcceptPlan {
   const alarms: Notice[] = rejected.map(({ request, reason }) => {
     return { site: undefined, message: `a request of ${request.firstSeen} is refused: ${reason}` };
@@ -69,11 +71,19 @@ export function planAccept(
     const { site } = row;
     const secrets = [...row.groups, ...(newValues?.({ row, box }) ?? [])];
     const lacking = records.has(site) ? [] : (lacks?.(row) ?? []);
+    const unset = records.has(site) ? [] : (lacksSecrets?.(row) ?? []);
     if (isOther(site, box) && !replace) {
       wait(site, box, `${site} has a record with other keys; if its machine was replaced, run \`skerry site replace\``);
     } else if (lacking.length > 0) {
       const reason = `${site} would refuse a bundle, because its row has no ${lacking.join(", ")}`;
       wait(site, box, `${reason}; add such a column to the list in joins/`);
+    } else if (unset.length > 0) {
+      const commands = unset.map(({ bundle, name }) => `\`skerry secret set ${bundle} ${name} --site ${site}\``);
+      wait(
+        site,
+        box,
+        `${site} would refuse a bundle, because it has no value for a secret; run ${commands.join(" and ")}`,
+      );
     } else if (secrets.length > 0 && isShared && !withSecrets) {
       const reason = `${site} would get the secrets of ${secrets.join(" and ")}, and its join file is not for it alone`;
       wait(site, box, `${reason}; if you trust all who had the file, add --with-secrets`);

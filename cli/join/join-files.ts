@@ -6,6 +6,7 @@ import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
+import { ErrorList } from "../build/error-list.ts";
 import { yamlText } from "../build/yaml-text.ts";
 import { readDeclaredVariables } from "../inspect/declared-versions.ts";
 import { readRootChain } from "../sign/root-chain.ts";
@@ -143,6 +144,13 @@ export async function readFleetList(repository: string, text: string, file: stri
 /** Returns the names of the batches in this checkout. */
 export async function listJoinBatches(repository: string): Promise<string[]> {
   return (await listFolder(join(repository, FOLDER))).flatMap((file) => /^([^.]+)\.csv$/.exec(file)?.[1] ?? []);
+}
+
+/** Returns the sites of all batches in this checkout. Some of them may have no record yet. */
+export async function sitesOfBatches(repository: string): Promise<string[]> {
+  const read = async (name: string): Promise<readonly ListedSite[]> => (await readJoinBatch(repository, name)).sites;
+  const lists = (await listJoinBatches(repository)).map((name) => new ErrorList().attempt(() => read(name), []));
+  return (await Promise.all(lists)).flat().map(({ site }) => site);
 }
 
 async function existingFiles(repository: string, name: string): Promise<Pick<JoinBatch, "files" | "path">> {

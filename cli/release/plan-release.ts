@@ -264,8 +264,10 @@ async function chooseForRelease(
   for (const rollout of published.includes(version) && wanted === undefined ? behind : []) {
     if (await hasNamed(checkout, rollout.file, version)) reverted.push(rollout);
   }
-  const before = contents.find(({ manifest }) => manifest.version !== version) ?? null;
   const outdated = behind.filter((rollout) => !reverted.includes(rollout));
+  // The last rollout is usually production, so the diff shows what changes there.
+  const others = contents.filter(({ manifest }) => manifest.version !== version);
+  const before = others.find(({ manifest }) => manifest.version === outdated.at(-1)?.deployed) ?? others[0] ?? null;
   const isRevert = outdated.length > 0 && outdated.every((each) => isHigherVersion(each.deployed ?? "", version));
   return { version, before, outdated, reverted, isRevert };
 }

@@ -19,22 +19,21 @@ import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { verifyImageSignatures } from "../images/verify-signatures.ts";
 import type { MirrorOptions } from "../images/version-images.ts";
-import { foldLongValues } from "../inspect/field-changes.ts";
+import { type ChangeLine, foldLongValues } from "../inspect/field-changes.ts";
 import { judgeByPolicies } from "../policies/enforce-policies.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readSiteRecords } from "../sign/write-site-records.ts";
 import { checkImages } from "./checks/check-images.ts";
+import { oldTakeovers } from "./checks/old-takeovers.ts";
 import { lackingValueWarnings, requireValuesFit } from "./checks/refused-values.ts";
 import { checkEffects } from "./checks/release-warnings.ts";
-import { describeRelease } from "./describe-version.ts";
 import { firstRolloutYaml } from "./first-files.ts";
 import { type CompareValues, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
 import type { ReleasePlan } from "./plan-release.ts";
-import { plannedWaveLines } from "./planned-waves.ts";
 import { compareWithWaiting } from "./signatures/next-signer.ts";
-import { type RevertedContent, revertedContent } from "./versions/reverted-content.ts";
+import { revertedContent } from "./versions/reverted-content.ts";
 
-export interface ReleaseReview extends MoveReview, Pick<RevertedContent, "running"> {
+export interface ReleaseReview extends MoveReview {
   /** These rollout files get the version, or a further signature. */
   toSign: readonly RolloutOfBundle[];
 }
@@ -65,15 +64,17 @@ export async function reviewRelease(
   await requireValuesFit(plan);
   context.printNotes("warning", await lackingValueWarnings(plan));
   const ofEffects = await checkEffects(signing, plan);
-  const { harms: ofReverts, running } = await revertedContent(signing, plan);
+  const ofTakeovers = await oldTakeovers(signing, plan);
+  const ofReverts = await revertedContent(signing, plan);
   const ofImages = await checkImages(signing, plan, mirror);
   const { moves, harms: ofMoves } = await reviewMoves(signing, plan, compareValues);
   context.printNotes("warning", plan.built.warnings);
   context.printNotes("warning", await lineEndingWarnings(plan.draft, plan.before?.manifest.source.commit));
-  const harms = [...(plan.isPublished ? [] : plan.built.harms), ...ofEffects, ...ofReverts, ...ofImages, ...ofMoves];
+  const ofBuild = plan.isPublished ? [] : plan.built.harms;
+  const harms = [ofBuild, ofEffects, ofTakeovers, ofReverts, ofImages, ofMoves].flat();
   if (plan.isRevert) warnOfHarms(context, harms, plan.built.acceptance);
   else refuseHarms(harms, plan.built.acceptance);
-  return { moves, toSign, running };
+  return { moves, toSign };
 }
 
 /**
@@ -96,17 +97,25 @@ async function requireSites(
   });
 }
 
+/** `changes` and `effects` are the lines that `skerry plan` would show. */
+interface ShownRelease {
+  review: ReleaseReview;
+  changes: readonly ChangeLine[];
+  effects: readonly string[];
+  stops?: string | undefined;
+}
+
 export async function printRelease(
   signing: SigningContext,
   roots: RootChain,
   plan: ReleasePlan,
-  review: ReleaseReview,
+  shown: ShownRelease,
 ): Promise<void> {
-  if (plan.summary !== undefined) signing.context.print(plan.summary);
+  signing.context.print(shown.stops ?? [], plan.summary ?? []);
   await printDelegation(signing, roots, plan);
-  printVersion(signing, plan, review);
+  printVersion(signing, plan, shown);
   if (!plan.isPublished) await compareWithWaiting(signing, plan, bundleRule(plan.root, plan.name));
-  await printRollouts(signing, plan, review);
+  await printRollouts(signing, plan, shown);
 }
 
 async function printDelegation(signing: SigningContext, roots: RootChain, plan: ReleasePlan): Promise<void> {
@@ -121,24 +130,20 @@ async function printDelegation(signing: SigningContext, roots: RootChain, plan: 
   }
 }
 
-function printVersion({ context, dryRun }: SigningContext, plan: ReleasePlan, review: ReleaseReview): void {
+function printVersion({ context, dryRun }: SigningContext, plan: ReleasePlan, shown: ShownRelease): void {
   const { name, version, before } = plan;
   const changes = before === null ? "" : `, with these changes since ${before.manifest.version}`;
   context.print(`${plan.isPublished ? "use the published" : "sign"} ${name}@${version}${changes}:`);
   // The whole content of a first version would fill the terminal.
-  const lines = describeRelease(plan, review).filter(({ weight }) => before !== null || weight !== "field");
+  const lines = shown.changes.filter(({ weight }) => weight !== "log" && (before !== null || weight !== "field"));
   const diff = shellLine("skerry", "bundle", "diff", `${name}@${before?.manifest.version}`, `${name}@${version}`);
   const shownBy = `\`${dryRun && !plan.isPublished ? "skerry plan" : diff}\``;
   context.print(foldLongValues(lines, shownBy).map(({ text }) => `  ${text}`));
-  for (const older of review.running) {
-    context.print(`the sites that run ${older.manifest.version}, the last good version, get these changes:`);
-    const all = describeRelease({ ...plan, before: older }, review);
-    context.print(foldLongValues(all, "`skerry plan`").map(({ text }) => `  ${text}`));
-  }
 }
 
 /** Anyone who can push can change a rollout file, so its signers are shown the whole file. */
-async function printRollouts(signing: SigningContext, plan: ReleasePlan, { toSign }: ReleaseReview): Promise<void> {
+async function printRollouts(signing: SigningContext, plan: ReleasePlan, shown: ShownRelease): Promise<void> {
+  const { toSign } = shown.review;
   const { context } = signing;
   const { version, draft } = plan;
   const sources = await pathsToCommit(signing.checkout, draft);
@@ -148,8 +153,8 @@ async function printRollouts(signing: SigningContext, plan: ReleasePlan, { toSig
     context.print(`roll out with ${file}: ${deployed ?? "new"} -> ${version}`);
     if (deployed !== null && written !== deployed && written !== version)
       context.printNotes("warning", [`${version} replaces the version ${written} that you have written into ${file}`]);
-    context.print(await plannedWaveLines(plan, rollout, nextRollout(plan, rollout)));
   }
+  context.print(shown.effects.map((line) => `  ${line}`));
   for (const rollout of rolloutRule(plan.root) === null ? [] : toSign) {
     const lines = nextRollout(plan, rollout).trimEnd().split(/\r?\n/);
     context.print(

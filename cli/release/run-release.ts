@@ -4,12 +4,11 @@ import { AppError } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { buildBundle } from "../build/build-bundle.ts";
-import { combineErrors } from "../build/error-list.ts";
 import { type StagedBundle, stageBundle } from "../build/staged-bundle.ts";
 import type { Checkout } from "../checkout/checkout.ts";
 import { type Draft, pathsToCommit, saveDraft } from "../checkout/draft.ts";
 import { signNextRoot } from "../checkout/extend-root.ts";
-import { halfSigned, rolloutRule, signaturesPath } from "../checkout/half-signed.ts";
+import { rolloutRule, signaturesPath } from "../checkout/half-signed.ts";
 import { type MissingSigners, missingSigners, waitsForSigner } from "../checkout/own-keys.ts";
 import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
 import { keyPath } from "../checkout/second-key.ts";
@@ -20,92 +19,18 @@ import { lastChange, type Repository } from "../git/repository.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
 import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts";
 import { findVersion } from "../inspect/versions.ts";
-import { movedTagNotes } from "../lock/update-lock.ts";
-import { mayFetch } from "../lock/update-repositories.ts";
 import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { publishToMirror } from "../publish/publish-to-mirror.ts";
-import type { RecordChange } from "../records/change-records.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { writeJournaled } from "../sign/signed-files.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
 import { causesOf } from "./cause-commits.ts";
-import { pauseWarnings } from "./checks/pause-warnings.ts";
-import { stopSentence } from "./describe-version.ts";
-import { type CompareValues } from "./moves/review-moves.ts";
-import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
-import {
-  bundleRule,
-  checkContent,
-  nextRollout,
-  printRelease,
-  type ReleaseReview,
-  reviewRelease,
-  rootFilesOf,
-} from "./review-release.ts";
-import { planCorrections, signCorrections } from "./sign-corrections.ts";
+import { type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
+import { bundleRule, nextRollout, type ReleaseReview, rootFilesOf } from "./review-release.ts";
 import { buildToSign, collectSignatures } from "./signatures/next-signer.ts";
 import { readWaitingVersion, requireCommitted, writeWaitingVersion } from "./signatures/waiting-version.ts";
 import { requireReviewedContent, requireUnchangedFiles } from "./versions/committed-content.ts";
-import { withWarningsLast } from "./warnings-last.ts";
-
-/**
- * Commits, builds, signs and publishes a bundle, and then changes its rollout files. Each step is
- * idempotent, so the same call continues after an interruption, or for a second signer.
- */
-export async function release(
-  signing: SigningContext,
-  request: ReleaseRequest,
-  mirror: MirrorOptions,
-  compareValues?: CompareValues,
-): Promise<ReleasePlan> {
-  const { context, checkout } = signing;
-  const {
-    plan,
-    review,
-    corrections = [],
-  } = await withWarningsLast(signing, (quiet) => prepare(quiet, request, mirror, compareValues));
-  if (review === null || signing.dryRun) return plan;
-  const order = { command: commandOf(request), verb: request.remove ? "Remove" : "Release", mirror } as const;
-  if (signing.publishes === "nothing") await proposeRelease(signing, plan, review, order);
-  else {
-    await signCorrections(signing, corrections, order.command);
-    await signRelease(signing, plan, review, order);
-  }
-  if (checkout.review !== undefined) context.print(`merge the branch ${checkout.review} to roll out ${plan.version}`);
-  return plan;
-}
-
-/** Builds, checks and shows a release. The review is null if nothing is new. */
-async function prepare(
-  signing: SigningContext,
-  request: ReleaseRequest,
-  mirror: MirrorOptions,
-  compareValues?: CompareValues,
-): Promise<{ plan: ReleasePlan; review: ReleaseReview | null; corrections?: RecordChange[] }> {
-  const { context, checkout } = signing;
-  const roots = await readRootChain(checkout.repository.folder);
-  const planning = () => planRelease(context, checkout, roots, request);
-  const mayPrompt = await mayFetch(checkout.repository.folder, `bundles/${request.folder}`);
-  const plan = await context.progress.during(`building bundles/${request.folder}`, planning, { mayPrompt });
-  const checked = await checkContent(signing, plan);
-  context.print((plan.outdated.length > 0 && stopSentence(plan.before, plan.built)) || [], plan.notes, checked.notes);
-  if (checked.faults.length > 0) throw combineErrors(checked.faults);
-  const toSign = [...plan.outdated, ...(await halfSigned(checkout, plan))];
-  await noteUntouchedFiles(signing, plan, toSign);
-  if (plan.isPublished && !signing.dryRun) await copyPublished(signing, roots, plan, mirror);
-  if (plan.isPublished && toSign.length === 0) {
-    context.print(`${plan.name}@${plan.version}: nothing is new`);
-    if (request.images.length === 0) context.printNotes("left out", await movedTagNotes(plan.draft));
-    return { plan, review: null };
-  }
-  const review = await reviewRelease(signing, plan, toSign, mirror, compareValues);
-  await printRelease(signing, roots, plan, review);
-  // After the merge, `skerry apply` signs the drafts, and says what becomes of a pause.
-  if (signing.publishes === "nothing") return { plan, review };
-  context.printNotes("warning", await pauseWarnings(context, plan));
-  return { plan, review, corrections: await planCorrections(signing, roots, plan) };
-}
 
 interface ReleaseOrder {
   /** The next signer runs this command. */
@@ -151,7 +76,7 @@ export async function signRelease(
 }
 
 /** Pushes the files and the root for review. After the merge, `skerry apply` signs the version. */
-async function proposeRelease(
+export async function proposeRelease(
   signing: SigningContext,
   plan: ReleasePlan,
   { toSign }: ReleaseReview,
@@ -190,7 +115,7 @@ async function filesOfRollouts(checkout: Checkout, rollouts: readonly RolloutOfB
 }
 
 /** Names the edits of people that the release neither changes nor commits. */
-async function noteUntouchedFiles(
+export async function noteUntouchedFiles(
   { context, checkout }: SigningContext,
   { version, draft, rollouts, reverted, isPublished }: ReleasePlan,
   toSign: readonly RolloutOfBundle[],
@@ -210,7 +135,7 @@ async function noteUntouchedFiles(
 }
 
 /** An interrupted release may have published the version, but not copied it or its images. */
-async function copyPublished(
+export async function copyPublished(
   signing: SigningContext,
   roots: RootChain,
   { name, version }: ReleasePlan,
@@ -223,7 +148,7 @@ async function copyPublished(
 }
 
 /** Returns the command with which the next signer, or the same person, continues the release. */
-function commandOf({ folder, selector }: ReleaseRequest): string {
+export function commandOf({ folder, selector }: ReleaseRequest): string {
   if (selector === undefined) return `skerry release ${shellLine(folder)}`;
   return shellLine("skerry", "bundle", "remove", folder, "--selector", selector);
 }

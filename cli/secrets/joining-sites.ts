@@ -2,11 +2,13 @@
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import type { CliContext } from "../context.ts";
 import type { AcceptedBox } from "../join/accept-plan.ts";
+import type { ListedSite } from "../join/site-list.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import type { SecretsOfDraft } from "../sign/write-site-records.ts";
+import { lackingSecrets } from "./lacking-secrets.ts";
 import { readValuesFile } from "./read-values-file.ts";
 import { sealerOf, signedRecords } from "./seal-records.ts";
-import { entriesFor, variableOf } from "./values-file.ts";
+import { entriesFor, type Variable, variableOf } from "./values-file.ts";
 
 export interface JoiningSecrets {
   /**
@@ -14,6 +16,7 @@ export interface JoiningSecrets {
    * yet.
    */
   newValues: (machine: AcceptedBox) => string[];
+  lacksSecrets: (row: ListedSite) => Variable[];
   secretsOf: SecretsOfDraft;
 }
 
@@ -28,7 +31,9 @@ export async function joiningSecrets(
   const read = await signedRecords(folder, roots);
   const signed = new Map<string, SiteRecord | null>();
   for (const [id, record] of records) signed.set(id, file.number === 0 ? record : await read(id));
+  const lacking = await lackingSecrets(folder, file);
   return {
+    lacksSecrets: (row) => lacking({ id: row.site, labels: row.labels, bundles: row.bundles }),
     newValues: ({ row, box }) => {
       const before = signed.get(row.site);
       const has = before?.box === box.statement.box ? entriesFor(file, before) : [];

@@ -37,7 +37,7 @@ export function restoreCommand(program: Command, options: Omit<RestoreOptions, "
     .description("put a backup in place while no hub runs; the hub then starts nothing until a person resumes")
     .argument("<file>", "a backup, or a copy of hub.db")
     .option("--config <file>", "the configuration file (YAML); taken from the backup if it is missing", "hub.yaml")
-    .option("--keep-tokens", "keep the tokens that the present database lacks, as none was revoked since the backup")
+    .option("--keep-tokens", "keep the tokens and join files that the present database lacks, as none was revoked")
     .action(async (file: string, { config, keepTokens = false }: { config: string; keepTokens?: boolean }) => {
       const lines = await restore(file, { ...options, configFile: config, keepsTokens: keepTokens });
       for (const line of lines) process.stdout.write(`${line}\n`);

@@ -1,7 +1,7 @@
 /**
  * A backup has the tokens and join files that were valid when it was made. The database that it
  * replaces knows which of them people have revoked since, so a restore revokes them again. If that
- * database is lost, any token may have been revoked, so the restore drops those that it lacks.
+ * database is lost, any of them may have been revoked, so the restore ends those that it lacks.
  */
 import type Sqlite from "better-sqlite3";
 import type { AuditEntry } from "../../shared/audit/entry.ts";
@@ -20,6 +20,9 @@ export interface Revocations {
   validTokens: ReadonlySet<string>;
   joinBatches: readonly JoinBatch[];
 }
+
+/** Marks the batches that an earlier restore has revoked only as a precaution. */
+const RESTORE = "skerry-hub restore";
 
 export const NO_REVOCATIONS: Revocations = { tokens: [], validTokens: new Set(), joinBatches: [] };
 
@@ -52,16 +55,13 @@ function isRevoked({ name, createdAt }: Person, { tokens }: Revocations): boolea
   return tokens.some(({ target, at }) => target === `token ${name}` && at >= formatTimestamp(createdAt));
 }
 
-/** Returns the batch with the revocation that it lacks, or null if it lacks none. */
-function withRevocation(batch: JoinBatch, { joinBatches }: Revocations): JoinBatch | null {
-  const later = joinBatches.find(({ name, createdAt }) => name === batch.name && createdAt === batch.createdAt);
-  if (later === undefined || later.revoked === null || batch.revoked !== null) return null;
-  return { ...batch, revoked: later.revoked };
+function laterState(batch: JoinBatch, { joinBatches }: Revocations): JoinBatch | undefined {
+  return joinBatches.find(({ name, createdAt }) => name === batch.name && createdAt === batch.createdAt);
 }
 
 /**
  * Changes the restored store, and returns a line for each token and batch that it has revoked. With
- * `keepsTokens`, a person vouches for the tokens that the replaced database does not know.
+ * `keepsTokens`, a person vouches for those that the replaced database does not know.
  */
 export async function revokeAgain(
   { store, writer }: { store: Store; writer: Writer },
@@ -87,17 +87,22 @@ export async function revokeAgain(
       hasDropped = true;
     }
   }
-  if (hasDropped) lines.push("create new tokens; or, if none was revoked since the backup, repeat with --keep-tokens");
-  for (const batch of joinBatches) {
-    const revoked = withRevocation(batch, revocations);
-    if (revoked === null) continue;
-    const line = `the join batch ${batch.name} stays revoked`;
-    await writer.commit("restore", {
-      joinBatches: [revoked],
-      notices: [notice(now, "run", line)],
-      audit: [entry("revoke-join", `join ${batch.name}`)],
-    });
+  const endBatch = async (batch: JoinBatch, line: string): Promise<void> => {
+    const audit = [entry("revoke-join", `join ${batch.name}`)];
+    await writer.commit("restore", { joinBatches: [batch], notices: [notice(now, "run", line)], audit });
     lines.push(line);
+  };
+  for (const batch of joinBatches.filter(({ revoked }) => revoked === null)) {
+    const later = laterState(batch, revocations);
+    if (later?.revoked === null) continue;
+    if (later !== undefined && later.revoked.by !== RESTORE) {
+      await endBatch({ ...batch, revoked: later.revoked }, `the join batch ${batch.name} stays revoked`);
+    } else if (!keepsTokens) {
+      const line = `the join batch ${batch.name} is dropped, because it may have been revoked`;
+      await endBatch({ ...batch, revoked: { at: now, by: RESTORE } }, line);
+      hasDropped = true;
+    }
   }
+  if (hasDropped) lines.push("create new ones; or, if none was revoked since the backup, repeat with --keep-tokens");
   return lines;
 }

@@ -130,6 +130,7 @@ async function readVersion(
       floor,
       from: manifest.from,
       variables,
+      secretVariables: manifest.secretVariables,
       scope: manifest.scope,
       requires: manifest.requires,
       images: manifest.images.map((image) => `${image.ref}@${image.digest}`),

@@ -109,6 +109,7 @@ export type BundleVersion =
       floor: VersionOrder;
       from?: VersionOrder | undefined;
       variables: Readonly<Record<string, VariableDeclaration>>;
+      secretVariables?: BundleManifest["secretVariables"];
       scope?: BundleManifest["scope"];
       requires?: BundleManifest["requires"];
       /** The images, each as `name:tag@digest`. */

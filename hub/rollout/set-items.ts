@@ -9,7 +9,7 @@ import { type Desired, preparingRun } from "./desired/desired-version.ts";
 import { isChange, offeredVersion } from "./desired/offered-version.ts";
 import type { BundleFacts } from "./facts/bundle-facts.ts";
 import { retryName } from "./facts/dry-run.ts";
-import { isSent, originOf, type SiteState, siteState } from "./facts/evidence.ts";
+import { isSent, originOf, recordOfRun, type SiteState, siteState } from "./facts/evidence.ts";
 import { mustStayAlive, signOfLifeSeconds } from "./facts/signs-of-life.ts";
 import { isAboutRecords } from "./model/purpose.ts";
 import type { Revision } from "./model/revision.ts";
@@ -204,7 +204,7 @@ function toPrepare(
   const name = progress.askedAgain === undefined ? run.id : retryName(progress.askedAgain);
   if (wanted !== "ask") return wanted === "keep" && before?.digest === run.target.digest ? before : undefined;
   const next: Assignment = {
-    ...itemFor(run.id, run.target, member.record, member, facts),
+    ...itemFor(run.id, run.target, recordOfRun(run, site), member, facts),
     mode: "prepare",
     run: name,
     ...(mayGoDown(run, site, facts) && { back: true }),

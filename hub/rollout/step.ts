@@ -4,7 +4,7 @@ import { followFile, followSteps, judgeLateSites, rolloutWithStable } from "./de
 import type { Desired } from "./desired/desired-version.ts";
 import { type Blocker, restorePause, withoutEndedPasses } from "./facts/blockers.ts";
 import { type BundleFacts, bundleFacts, type HubFacts, type RunFacts } from "./facts/bundle-facts.ts";
-import { siteState, valuesSince } from "./facts/evidence.ts";
+import { siteState, valuesOfRunSince } from "./facts/evidence.ts";
 import type { SiteCounts } from "./facts/site-counts.ts";
 import { begin, type GateContext, passGate, type Transition } from "./gates/pass-gates.ts";
 import { nextRunCheck } from "./gates/run-next-check.ts";
@@ -183,7 +183,7 @@ function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undef
     if (member === undefined || (member.site.valuesSince ?? member.recordFloors) === undefined) continue;
     const [site, progress] = [siteState(member, run.target.bundle), run.sites.get(id)];
     if (progress === undefined) continue;
-    const since = valuesSince(site);
+    const since = valuesOfRunSince(run, site);
     hasNewValues ||= (site.item?.record ?? since) < since;
     if (progress.assignedAt === null || site.sent?.run !== run.id || site.sent.record >= since) continue;
     outdated.push([id, { ...pendingProgress(progress.wave, now), ...exposureOf(progress) }]);

@@ -400,6 +400,8 @@ export const runView = z.object({
   next: z.exactOptional(z.string()),
   /** Lists the sites that lack the newest values of their site records, if there are any. */
   olderValues: z.exactOptional(z.array(siteId)),
+  /** Lists those of them whose newest values were reverted, so that a release leaves them out. */
+  revertedValues: z.exactOptional(z.array(siteId)),
   /** The reason with the most sites comes first. */
   reasons: z.array(reasonView),
   /**

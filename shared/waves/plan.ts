@@ -100,6 +100,14 @@ export interface Plan {
    * record at that time.
    */
   had?: Readonly<Record<string, number>>;
+  /** Sites whose newest values were reverted, each with the earlier record that it keeps. */
+  kept?: Readonly<Record<string, KeptRecord>>;
+}
+
+export interface KeptRecord {
+  record: number;
+  /** This is the number of the first record with the reverted values. */
+  since: number;
 }
 
 export interface PlannedWave {

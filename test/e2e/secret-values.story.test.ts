@@ -79,6 +79,31 @@ test("a new and a replaced machine get their values @long", {
   await second.accepted();
 });
 
+test("a new machine waits until each secret that its Secrets use has a value for it @long", {
+  timeout: LONG_MS,
+}, async () => {
+  const stage = await joinStage(undo);
+  const skerry = skerryIn(stage.fleet.dir, { ...stage.env, XDG_CONFIG_HOME: join(stage.dir, "config") });
+  stage.fleet.put("bundles/till/bundle.yaml", BUNDLE.replace("[PIN]", "[PIN, UNUSED]"));
+  stage.fleet.put("bundles/till/all.yaml", manifestsOf("1.2.0"));
+  expect(await skerry(["release", "till", "--key", "../keys/pos", "--key", "../keys/root"])).toContain(
+    "published till@1.2.0",
+  );
+  writeFileSync(join(stage.dir, "stores.csv"), "site,serial,bundles\ns-1,PF-1,till\n");
+  await skerry(["join", "create", "new", "--from", "../stores.csv"]);
+  await stage.ask("joins/new.yaml", { ...stage.newMachine(), serial: "PF-1" });
+
+  const accept = ["site", "accept", "--batch", "new", "--with-secrets", ...KEY];
+  const [, advice = ""] =
+    /^exit 3: .*s-1 would refuse a bundle.*; run `skerry ([^`]*)`$/m.exec(await skerry(accept)) ?? [];
+  expect(advice).toBe("secret set till PIN --site s-1");
+  expect(await skerry(["secret", "set", "till", "PIN", "--site", "s-11", ...KEY], "1234\n")).toContain("no site s-11");
+  expect(await skerry([...advice.split(" "), ...KEY], "1234\n")).toContain("pushed main");
+  expect(await skerry(accept)).toContain("signed site records: 1");
+  const record = JSON.parse(readFileSync(join(stage.fleet.dir, "sites/s-1.json"), "utf8")) as SiteRecord;
+  expect(Object.keys(sealedValuesOf(record, "till"))).toEqual(["PIN"]);
+});
+
 const BUNDLE = `kind: BundleSource/v1
 name: till
 version: 1.2.0

@@ -11,6 +11,7 @@ import { readBundleSource } from "../../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../../build/error-list.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
+import { sitesOfBatches } from "../../join/join-files.ts";
 import { nameSites, readSignedSites, type SignedSite } from "../../records/change-records.ts";
 import { siteIdsInRepository } from "../../records/named-sites.ts";
 import { nextDocument, publishValues } from "../../secrets/change-values.ts";
@@ -131,7 +132,9 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
         return copiedEntries(context, before, parseVariable(options.sameAs), { bundle, name }, options);
       const { entry: first, content } = await readEntry(context, { bundle, name }, options);
       const entries = [first, ...others.map((each) => ({ ...first, ...each, id: newId() }))];
-      for (const entry of entries) requireSites(context, entry, sites, options);
+      const listed = first.kind === "list" ? await sitesOfBatches(signing.checkout.repository.folder) : [];
+      const joining = new Set(listed).difference(new Set(sites.map(({ record }) => record.id)));
+      for (const entry of entries) requireSites(context, entry, { signed: sites, joining }, options);
       noteSitesWithoutValue(context, before, entries, sites, options);
       // Random values derive from the content's seed, so they are the same for all these variables.
       return entries.map((entry) => ({ entry, content }));
@@ -396,16 +399,23 @@ async function readValue(context: CliContext, name: string, file: string | undef
   return parseValue((await context.readHidden?.(`${name}: `)) ?? Buffer.alloc(0), "standard input");
 }
 
-function requireSites(context: CliContext, entry: Entry, all: readonly SignedSite[], { from }: SetOptions): void {
-  const selected = all.filter(({ record }) => selects(entry, record));
-  const ids = new Set(selected.map(({ record }) => record.id));
-  const others = entry.kind === "list" ? entry.sites.filter((id) => !ids.has(id)) : [];
+/** `joining` are the sites of join batches that have no record yet. They may wait for this value. */
+function requireSites(
+  context: CliContext,
+  entry: Entry,
+  { signed, joining }: { signed: readonly SignedSite[]; joining: ReadonlySet<string> },
+  { from }: SetOptions,
+): void {
+  const selected = signed.filter(({ record }) => selects(entry, record)).map(({ record }) => record.id);
+  const named = new Set(entry.kind === "list" ? entry.sites : []);
+  const ids = new Set(selected).union(named.intersection(joining));
+  const others = [...named.difference(ids)];
   const fix = `correct it, or let sites run the bundle: \`skerry bundle add ${entry.bundle}\``;
   if (from === undefined && others.length > 0) {
     throw new AppError("not-found", `there is no site ${others.join(", ")} that may run ${entry.bundle}`, { fix });
   }
   // The list's ids are not printed, because they would be secret values if the columns are swapped.
-  if (selected.length === 0 && (all.length > 0 || from !== undefined)) {
+  if (ids.size === 0 && (signed.length > 0 || from !== undefined)) {
     throw new AppError("not-found", `this selects no site that may run ${entry.bundle}`, { where: from, fix });
   }
   if (others.length > 0) {

@@ -159,10 +159,19 @@ async function acceptSites(
   }
   const wanted = [...records.values()].filter(({ id }) => only.size === 0 || only.has(id));
   const replaced = await formerKeys(folder, replace ? wanted : []);
-  const { newValues, ...secrets } = await joiningSecrets(context, folder, roots, records);
+  const { newValues, lacksSecrets, ...secrets } = await joiningSecrets(context, folder, roots, records);
   const lacksAt = await lackingColumns(folder);
   const lacks = (row: ListedSite): string[] => lacksAt({ ...row, id: row.site });
-  const planOptions = { newValues, lacks, records, only, replace, replaced, withSecrets: options.withSecrets === true };
+  const planOptions = {
+    newValues,
+    lacks,
+    lacksSecrets,
+    records,
+    only,
+    replace,
+    replaced,
+    withSecrets: options.withSecrets === true,
+  };
   const plan = mergePlans(
     candidates.map((each) => planAccept(replace ? asRecorded(each, records) : each, planOptions)),
   );

@@ -2,7 +2,6 @@
 import { join } from "node:path";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import type { VariableDeclaration } from "../../../shared/documents/variable.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
@@ -10,7 +9,7 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { resolveVariables } from "../../../shared/render/variable-values.ts";
 import { readYaml } from "../../../shared/yaml/read-yaml.ts";
 import { combineErrors, ErrorList } from "../../build/error-list.ts";
-import { readDeclaredVersions, type DeclaredVersion as Version } from "../../inspect/declared-versions.ts";
+import { reaches, readDeclaredVersions, type DeclaredVersion as Version } from "../../inspect/declared-versions.ts";
 import { readText } from "../../sign/signed-files.ts";
 import { readSiteRecords, type SiteDraft, siteDraft } from "../../sign/write-site-records.ts";
 import type { ReleasePlan } from "../plan-release.ts";
@@ -175,11 +174,6 @@ function variablesSetAt({ labels, values }: Site, { name: bundle, variables = {}
     label && Object.hasOwn(labels, label) ? name : [],
   );
   return [...Object.keys(ownValue(values, bundle) ?? {}), ...fromLabels];
-}
-
-function reaches({ name, scope, sites = {} }: Version, { labels, bundles, retired }: Site): boolean {
-  const isSelected = matchesLabels(sites, labels) && scope.some((entry) => matchesLabels(entry.sites, labels));
-  return retired !== true && matchesAnyPattern(bundles, name) && isSelected;
 }
 
 /**

@@ -8,7 +8,6 @@ import { namedVersions } from "../../checkout/rollout-files.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
 import { type BundleVersion, changesBetween } from "../../inspect/diff-bundles.ts";
-import type { VersionContent } from "../../inspect/versions.ts";
 import { findVersion } from "../../inspect/versions.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 import { hasContentOf } from "./choose-version.ts";
@@ -17,25 +16,15 @@ import { hasContentOf } from "./choose-version.ts";
 const OF_THE_BUILD =
   /^bundle\.json \/(?:floor|from|minAgent|health\/(?:holdFor|checks))|\/imagePullPolicy |skerry\.dev(?:~1|\/)restart/;
 
-export interface RevertedContent {
-  harms: Harm[];
-  /** The sites were reverted to these versions, which are older than what their files name. */
-  running: VersionContent[];
-}
-
 /**
  * Finds what a release brings back although people have taken it back, by a rollout file or at the
  * hub. A fix may keep most of such a change, so one name accepts all of a reverted version.
  */
-export async function revertedContent(
-  { context, checkout }: SigningContext,
-  plan: ReleasePlan,
-): Promise<RevertedContent> {
+export async function revertedContent({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<Harm[]> {
   const { name, version, history, outdated } = plan;
   const { repository } = checkout;
   const manifests = new Map(history.versions.map(({ manifest }) => [manifest.version, manifest]));
   const harms: Harm[] = [];
-  const running = new Map<string, VersionContent>();
   const atHub = manifests.size > 1 && outdated.length > 0 ? await stoppedRollouts(context) : new Map<string, string>();
   for (const rollout of outdated) {
     const named = (await namedVersions(repository.folder, rollout.file))
@@ -51,10 +40,7 @@ export async function revertedContent(
     const isStopped = stable !== undefined && stable !== present;
     const last = isStopped ? present : reverted[0] === previous ? previous : undefined;
     const good = isStopped ? (manifests.has(stable) ? stable : previous) : present;
-    if (isStopped) {
-      reverted.unshift(...named.slice(0, Math.max(1, named.indexOf(good))));
-      running.set(good, await findVersion(repository, name, good));
-    }
+    if (isStopped) reverted.unshift(...named.slice(0, Math.max(1, named.indexOf(good))));
     // A person who names the reverted version itself wants to try it again.
     if (reverted.includes(version)) continue;
     const same = reverted.flatMap((each) => manifests.get(each) ?? []).find((each) => hasContentOf(plan, each));
@@ -74,7 +60,7 @@ export async function revertedContent(
     if (kept.length > 0)
       refuse(last, `${name} ${version} still has a change of ${last}, which was ${how}: ${listFirst(kept, 3)}`);
   }
-  return { harms, running: [...running.values()] };
+  return harms;
 }
 
 /** Maps each rollout whose version is stopped to its stable version, or to an empty text. */

@@ -14,6 +14,7 @@ import {
   hasBegun,
   holdOfBundle,
   originOf,
+  recordOfRun,
   requestFor,
   type SiteState,
   valuesSince,
@@ -246,7 +247,8 @@ function recordToStartWith({ owner, site, facts, progress, own, request, isAsked
   const { run } = owner;
   const taken = own === undefined && !isAskedAgain ? takenUnreported(owner, site) : null;
   const isLate = run.stage.kind === "completed" && request === undefined && progress.retriedAt === undefined;
-  return taken ?? (isLate ? completedRecord(run, site, facts) : site.member.record);
+  if (taken !== null || isLate) return taken ?? completedRecord(run, site, facts);
+  return (request?.record ?? 0) >= valuesSince(site) ? site.member.record : recordOfRun(run, site);
 }
 
 /** A replaced machine gets back the higher version that its site had from another rollout. */
@@ -277,8 +279,8 @@ export function completedRecord(run: Run, site: SiteState, facts: BundleFacts): 
   const { member, item, bundle } = site;
   const changedAt = ownValue(member.site.valuesChangedAt, bundle) ?? 0;
   if (item === undefined || lacksBundle(site, facts)) return member.record;
-  if (changedAt <= (history.rollouts.get(run.rollout)?.completedAt ?? 0)) return member.record;
-  if (site.asOffer === "drive" && staysOpenForDrives(run)) return member.record;
+  if (changedAt <= (history.rollouts.get(run.rollout)?.completedAt ?? 0)) return recordOfRun(run, site);
+  if (site.asOffer === "drive" && staysOpenForDrives(run)) return recordOfRun(run, site);
   const isNew = (run.sites.indexOf(member.id) ?? Number.POSITIVE_INFINITY) >= plannedSites(run);
   const isForbidden = item.record < (ownValue(member.recordFloors, bundle) ?? 0);
   if ((isNew || isForbidden) && !isSameVersion(item, run.target)) return member.record;

@@ -28,7 +28,10 @@ export interface HubFacts {
   /** Maps short digests to the versions in the fleet repository. These targets have no values. */
   published: ReadonlyMap<string, Target>;
   /** Has the variables of the published versions, by bundle and by the name of the version. */
-  bundles?: ReadonlyMap<string, ReadonlyMap<string, { kind: string; variables?: BundleManifest["variables"] }>>;
+  bundles?: ReadonlyMap<
+    string,
+    ReadonlyMap<string, { kind: string } & Pick<BundleManifest, "variables" | "secretVariables">>
+  >;
   /** Holds the newest record of each site. */
   records?: ReadonlyMap<string, { record: Pick<SiteRecord, "id" | "labels" | "values"> }>;
   /** Holds the digests of the versions that sites cannot download from the hub's mirror. */

@@ -4,7 +4,7 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { hasSafeguard } from "../model/purpose.ts";
 import { type Run, rulesOf } from "../model/run.ts";
 import type { SiteProgress, SiteVerdict } from "../model/site-progress.ts";
-import { isDownloading, refusalCode, type SiteState } from "./evidence.ts";
+import { isDownloading, recordOfRun, refusalCode, type SiteState } from "./evidence.ts";
 
 /** An emergency run skips the preparation. */
 export function preparesFirst(run: Pick<Run, "spec" | "lateSites" | "purpose">): boolean {
@@ -20,21 +20,23 @@ export function isReady(run: Run, progress: SiteProgress, site: SiteState): bool
  * Returns null if the site is ready, an error code if it is not, and undefined if it has not
  * answered.
  */
-export function answerOf({ target }: Run, progress: SiteProgress, site: SiteState): SiteVerdict["code"] | undefined {
+export function answerOf(run: Run, progress: SiteProgress, site: SiteState): SiteVerdict["code"] | undefined {
+  const { target } = run;
   const { member, item } = site;
   const digest = shortenDigest(target.digest);
   if (item?.digest === digest && item.values === target.values && item.state === "committed") return null;
   if (awaitsNewDryRun(progress, site)) return undefined;
-  const prepared = dryRunOf({ target }, member);
+  const prepared = dryRunOf(run, member);
   const refused = refusalCode(member.site, target.bundle, target.digest);
   return prepared === undefined ? refused : (prepared.code ?? (refused === "image" ? refused : null));
 }
 
 /** A dry run with an older site record does not count, because it rendered different objects. */
-export function dryRunOf({ target }: Pick<Run, "target">, member: SiteState["member"]): PreparedRevision | undefined {
+export function dryRunOf(run: Pick<Run, "target" | "plan">, member: SiteState["member"]): PreparedRevision | undefined {
+  const { target } = run;
   const prepared = member.site.report?.body.prepared?.find(({ bundle }) => bundle === target.bundle);
   const isOfTarget = prepared?.digest === shortenDigest(target.digest) && prepared.values === target.values;
-  return isOfTarget && prepared.record >= member.record ? prepared : undefined;
+  return isOfTarget && prepared.record >= recordOfRun(run, { member, bundle: target.bundle }) ? prepared : undefined;
 }
 
 /**

@@ -63,6 +63,34 @@ export function valuesSince({ member, bundle }: Pick<SiteState, "member" | "bund
   return Math.max(ownValue(member.site.valuesSince, bundle) ?? 0, ownValue(member.recordFloors, bundle) ?? 0);
 }
 
+type SiteOfBundle = Pick<SiteState, "member" | "bundle">;
+
+/**
+ * Returns the earlier record that the site keeps in this run, because its newest values were
+ * reverted. That ends when a person changes its values or labels, or gives it the newest record.
+ */
+export function keptRecord({ plan }: Pick<Run, "plan">, site: SiteOfBundle): number | undefined {
+  const { member, bundle } = site;
+  const kept = ownValue(plan.kept, member.id);
+  if (kept === undefined || kept.since !== valuesSince(site)) return undefined;
+  // A machine that has lost its disk has only the newest record.
+  if (itemOf(member.site, bundle) === undefined) return undefined;
+  const { sameLabels } = member.site;
+  const labelsSince = sameLabels?.to === member.record ? sameLabels.from : member.record;
+  const hasNewest = (ownValue(member.assigned, bundle)?.record ?? 0) >= kept.since;
+  return labelsSince > kept.since || hasNewest ? undefined : kept.record;
+}
+
+/** Returns the record that the run gives the site. */
+export function recordOfRun(run: Pick<Run, "plan">, site: SiteOfBundle): number {
+  return keptRecord(run, site) ?? site.member.record;
+}
+
+/** Returns the number of the oldest site record that has the values that the run gives the site. */
+export function valuesOfRunSince(run: Pick<Run, "plan">, site: SiteOfBundle): number {
+  return keptRecord(run, site) ?? valuesSince(site);
+}
+
 /**
  * Returns the assignment with which the run gave the site its target. While the run is rolling, an
  * assignment with older values does not count.
@@ -71,7 +99,7 @@ export function assignmentOfRun(run: Run, site: SiteState): Assigned | undefined
   const [{ id, target, stage }, { sent }] = [run, site];
   if (sent?.run !== id || sent.kind !== undefined || (sent.digest !== target.digest && !keepsVersions(run)))
     return undefined;
-  return stage.kind === "rolling" && sent.record < valuesSince(site) ? undefined : sent;
+  return stage.kind === "rolling" && sent.record < valuesOfRunSince(run, site) ? undefined : sent;
 }
 
 /**

@@ -38,6 +38,8 @@ export interface GateContext {
   reconnecting: ReconnectStatus | null;
 }
 
+const NOT_BACK = SITE_OUTCOMES.filter((outcome) => outcome !== "reverted");
+
 /** Begins the run, or returns null if it may not begin yet. No report from a site is needed. */
 export function begin({ run, blockers }: RunFacts, { facts, reconnecting }: GateContext): Run | null {
   const { now } = facts;
@@ -53,7 +55,8 @@ export function passGate(seen: RunFacts, counts: SiteCounts, context: GateContex
   const { facts, reconnecting } = context;
   const restore = run.pauses.find(({ kind }) => kind === "restore");
   if (revert !== undefined) {
-    if (restore === undefined || !isFromBackup(revert.term, run.rollout, facts))
+    const isDone = revert.finishedAt !== undefined && counts.count(null, NOT_BACK, ["rollback"]) === 0;
+    if (restore === undefined || isDone || !isFromBackup(revert.term, run.rollout, facts))
       return followRevert(run, revert, counts, context);
     return { status: { kind: "held", heldBy: [reasonOf(restore)], ...excusedSites(run, counts) } };
   }
@@ -154,8 +157,7 @@ function followRevert(run: Run, revert: Revert, counts: SiteCounts, { facts }: G
   }
   const left = counts.list(null, ["ineligible"], ["stays"]).map(({ site }) => site);
   const rolledBack = counts.count(null, ["reverted"], ["rollback"]);
-  const unfinished = SITE_OUTCOMES.filter((outcome) => outcome !== "reverted");
-  const behind = counts.sample(null, unfinished, ["rollback"]);
+  const behind = counts.sample(null, NOT_BACK, ["rollback"]);
   const kind = revert.finishedAt === undefined ? "reverting" : "reverted";
   const figures = { back: rolledBack, of: rolledBack + behind.count + left.length, behind, left, jobs: revert.jobs };
   return { status: { kind, why: revert.because, ...figures, ...sitesKeeping(run, counts, facts) } };

@@ -2,7 +2,7 @@ import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout
 import { ownValue } from "../../../shared/own-value.ts";
 import type { RunFacts } from "../facts/bundle-facts.ts";
 import { answerOf, isReady, preparesFirst } from "../facts/dry-run.ts";
-import { holdOfBundle, isDownloading, type SiteState } from "../facts/evidence.ts";
+import { holdOfBundle, isDownloading, recordOfRun, type SiteState } from "../facts/evidence.ts";
 import { isStopped } from "../model/run.ts";
 import type { SiteProgress, SiteVerdict } from "../model/site-progress.ts";
 import type { SiteContext } from "./site-context.ts";
@@ -28,7 +28,7 @@ export function readiness(before: SiteProgress, site: SiteState, context: SiteCo
     // A site cannot answer for a newer record, or if the pause began before its request was sent.
     // It is asked after the pause, with a new deadline.
     const request = ownValue(member.prepares, run.target.bundle);
-    const isAsked = request === undefined ? before.outcome !== "preparing" : request.record >= member.record;
+    const isAsked = request === undefined ? before.outcome !== "preparing" : request.record >= recordOfRun(run, site);
     const isKept = isAsked && (KEPT_WHILE_PAUSED.has(before.outcome) || hasGivenUp);
     return isKept ? before : { outcome: "pending", code: null };
   }

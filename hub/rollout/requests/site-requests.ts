@@ -20,6 +20,7 @@ import {
   isVisited,
   itemOf,
   nextRetry,
+  recordOfRun,
   refusalCode,
   type SiteState,
   siteState,
@@ -102,7 +103,7 @@ function recordBefore(run: Run, item: ReportItem, site: SiteState, facts: Bundle
  */
 export function askAgain(verb: "retry" | "redeploy", site: SiteState, facts: BundleFacts): Answer | null {
   const { member, bundle, item } = site;
-  const { id, record } = member;
+  const { id } = member;
   const catchUp = verb === "retry" ? desiredVersion(site, facts, () => true).catchUp : null;
   if ((verb === "retry" && activePin(site) !== undefined) || catchUp?.waits?.reason === "pinned") {
     return { asked: {}, message: `${bundle} follows its rollout again` };
@@ -111,11 +112,15 @@ export function askAgain(verb: "retry" | "redeploy", site: SiteState, facts: Bun
   // The assignment may no longer name a stable version that failed before the candidate came.
   const givenUp = catchUp?.waits?.reason === "gave-up" ? catchUp.stable.run : undefined;
   const sent = givenUp ? { ...site.sent, ...givenUp.target, run: givenUp.id } : site.sent;
+  // Only `redeploy` asks for values that were reverted.
+  const run = verb === "retry" ? facts.runs.get(sent.run)?.run : undefined;
+  const record = run === undefined ? member.record : recordOfRun(run, site);
   const isFailed = givenUp !== undefined || hasFailed(site, sent);
   const isDeployed = item?.state === "committed" && isReportOf(item, { ...sent, record });
   if (verb === "retry" ? !isFailed : isDeployed) return null;
   const reported = member.site.report?.body.record ?? 0;
-  if (reported > record) return { refusal: `${id} has site record ${reported}, which this hub has not read yet` };
+  if (reported > member.record)
+    return { refusal: `${id} has site record ${reported}, which this hub has not read yet` };
   // A retry allows one more attempt at a version that has failed, so it needs a failure.
   const isRetry = isFailed || hasFailed(site, { ...sent, record });
   const again = {

@@ -28,6 +28,7 @@ import { withDoubts } from "./kept-doubts.ts";
 import { withKnownLosses } from "./known-losses.ts";
 import { planOwnSites, siteToPlan } from "./planned-sites.ts";
 import { revertHints } from "./revert-target.ts";
+import { withKeptRecords } from "./reverted-values.ts";
 import { keptPauses, successionOf, withKeptSkips, withSuccession } from "./succession.ts";
 
 export interface RunOrder extends Order {
@@ -61,7 +62,10 @@ export function startRun(
   const repeats = continued === undefined ? repeatedFor(past, last, history, had, members) : repeatsFor(continued);
   const cargo = repeats === "records" ? "records" : "version";
   const planned = planOwnSites({ ...order, seed, cargo }, succession.continued, facts, fleet);
-  const plan = withBrokenSitesKept(planned, isUnfinished ? last : undefined);
+  const whole = withBrokenSitesKept(planned, isUnfinished ? last : undefined);
+  // A person who runs `start` asks for the newest records.
+  const preceding = order.reason === undefined ? lastRunOf(facts, past.rollout) : undefined;
+  const plan = preceding === undefined ? whole : withKeptRecords(whole, { last: preceding, target }, facts, fleet);
   const isProven = (site: string) =>
     hasProved(past, siteState(members.get(site) as FleetMember, target.bundle), history);
   const isRenamedRollbackRun = succession.continued.length > 0 && succession.continued.every(isUnrevertedRollbackRun);

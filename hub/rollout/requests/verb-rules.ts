@@ -6,6 +6,7 @@ import {
   hasEnded,
   hasPause,
   isAutomatic,
+  isPausedByRestore,
   isUnrevertedRollbackRun,
   openWave,
   type Run,
@@ -57,7 +58,11 @@ export function availableVerbs(
   // Without a file, `abort` ends the whole rollout, in every phase of its last run.
   if (standing?.serves && run.superseded === undefined && !isVerbAllowed("abort", run.phase.kind))
     verbs.push({ verb: "abort", blocker: null });
-  const isAwaited = hasCrashes || waitsForTrouble(run) || (standing !== undefined && waitsForResume(standing));
+  const isAwaited =
+    hasCrashes ||
+    holdsOnlyLateSites(run) ||
+    waitsForTrouble(run) ||
+    (standing !== undefined && waitsForResume(standing));
   if (run.superseded !== undefined || !isAwaited) return { openWave: open, verbs };
   return {
     openWave: open,
@@ -75,6 +80,11 @@ export function waitsForTrouble(run: Run): boolean {
   return false;
 }
 
+/** After a restore, a revert that has ended still keeps late sites from catching up. */
+function holdsOnlyLateSites(run: Run): boolean {
+  return run.phase.kind === "reverted" && isPausedByRestore(run);
+}
+
 function waitsForResume({ stable, behind }: Standing): boolean {
   return (
     stable?.pausedBy != null || [...behind.values()].some(({ reason }) => reason === "upgrade" || reason === "failures")
@@ -89,6 +99,7 @@ export function refusalReason(run: Run, command: VerbCommand, blockers: readonly
   if (isTakeover && site !== "" && !unapprovedSites(run).includes(site)) {
     return `no takeover of ${site} waits for an approval in ${id}`;
   }
+  if (verb === "resume" && holdsOnlyLateSites(run)) return null;
   if (!isTakeover && !isVerbAllowed(verb, phase.kind)) {
     return `${id} is ${phase.kind}; ${verb} is possible in these phases: ${VERBS[verb].join(", ")}`;
   }

@@ -5,7 +5,7 @@ import { type Course, type CourseSite, forecastOf } from "../../../shared/waves/
 import { healthySeconds } from "../../fleet/healthy-time.ts";
 import { entryOf, type Freeze, isInEffect } from "../../fleet/pause-entry.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
-import { holdOfBundle, itemOf, valuesSince } from "../../rollout/facts/evidence.ts";
+import { holdOfBundle, itemOf, valuesOfRunSince } from "../../rollout/facts/evidence.ts";
 import { reasonsAgainstEntry } from "../../rollout/gates/gate-list.ts";
 import { isRollbackRun, keepsVersions } from "../../rollout/model/purpose.ts";
 import { isFinal, lastOpenedWave, type Run, soakOf } from "../../rollout/model/run.ts";
@@ -139,7 +139,7 @@ function courseSite(
   const { assignedAt } = progress;
   const item = itemOf(member.site, bundle);
   const hasVersion = keepsVersions(run) || (item?.digest === shortenDigest(digest) && item.values === values);
-  const hasIt = hasVersion && item !== undefined && item.record >= valuesSince({ member, bundle });
+  const hasIt = hasVersion && item !== undefined && item.record >= valuesOfRunSince(run, { member, bundle });
   const isWaitingForOthers = progress.outcome === "deferred" && progress.code !== null && progress.code !== "rushed";
   return {
     labels: member.labels,

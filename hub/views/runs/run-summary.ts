@@ -84,9 +84,14 @@ export function isFinished({ phase }: Run): boolean {
   return ["completed", "reverted", "aborted"].includes(phase.kind);
 }
 
-/** `olderValues` names the sites that lack the newest values of their site records. */
-export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: readonly string[] = []): RunSummary {
+export function runSummary(
+  seen: RunSnapshot,
+  fleet: FleetFacts,
+  { olderValues: older = [], revertedValues = [] }: Pick<RunView, "olderValues" | "revertedValues"> = {},
+): RunSummary {
   const { run, status } = seen;
+  const reverted = new Set(revertedValues);
+  const olderValues = older.filter((site) => !reverted.has(site));
   const heldBy = seen.heldBy.map((reason) => withPresentFailures(reason, status, run));
   const [first] = heldBy;
   const lacksValues = isFinished(run) && olderValues.length > 0;
@@ -113,6 +118,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
     describeDowngrades(run, fleet),
     keepsVersions(run) && "This run only brings new site records, and each site keeps its version",
     lacksValues && aboutSites(olderValues, (names) => `The newest values are not at ${names}`),
+    aboutSites(revertedValues, (names) => `The newest values were reverted, so no release brings them to ${names}`),
     warningBeforeResume(run, fleet),
   ]);
   const next = joinSentences([

@@ -10,6 +10,7 @@ import { type AnyRun, type ArchivedRun, countedWaves } from "../../rollout/model
 import { keepsVersions } from "../../rollout/model/purpose.ts";
 import { hasPause, isFinal, isStopped, type Run } from "../../rollout/model/run.ts";
 import { approvalsFor } from "../../rollout/requests/approvals.ts";
+import { recordBeforeRevert } from "../../rollout/requests/reverted-values.ts";
 import { finalStatus, phaseSince } from "../../rollout/status/phase.ts";
 import { judgeRun } from "../../rollout/status/reasons.ts";
 import { allowsNoRollback, revertFactsOf } from "../../rollout/status/revert-facts.ts";
@@ -34,14 +35,23 @@ const WITHOUT_DETAILS = {
 export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
   const [{ run }, { members }] = [snapshot, fleet];
   const suspended = isFinal(run) ? [] : suspendedSites(run, members);
-  return viewWith(snapshot, fleet, { suspended, olderValues: sitesWithOlderValues(run, members) });
+  const olderValues = sitesWithOlderValues(run, members);
+  const hasReverted = (id: string): boolean =>
+    recordBeforeRevert(run, siteState(members.get(id) as FleetMember, run.target.bundle)) !== undefined;
+  const revertedValues = olderValues.filter(hasReverted);
+  const view = viewWith(snapshot, fleet, { suspended, olderValues, revertedValues });
+  return revertedValues.length === 0 ? view : { ...view, revertedValues };
 }
 
 /** Each of the two lists takes a pass over the whole fleet. */
 function viewWith(
   snapshot: RunSnapshot,
   fleet: FleetFacts,
-  { suspended = [], olderValues = [] }: Pick<RunView, "suspended" | "olderValues">,
+  {
+    suspended = [],
+    olderValues = [],
+    revertedValues = [],
+  }: Pick<RunView, "suspended" | "olderValues" | "revertedValues">,
 ): RunView {
   const { members } = fleet;
   const { run, openWave, verbs, preview, blockers } = snapshot;
@@ -62,7 +72,7 @@ function viewWith(
     ...(blockers && { blockers: blockers.map(({ kind }) => ({ kind })), verdict: judgeRun(snapshot) }),
     ...(run.phase.kind === "paused" && hasPause(run, "person") && { keepsPause: true }),
     ...(allowsNoRollback(run.target) && { allowsNoRollback: true }),
-    ...runSummary({ ...snapshot, ...outlook }, fleet, olderValues),
+    ...runSummary({ ...snapshot, ...outlook }, fleet, { olderValues, revertedValues }),
     reasons: failureReasons(run, members),
     ...(inCommon.length > 0 && { inCommon }),
     ...(olderValues.length > 0 && { olderValues }),

@@ -51,10 +51,24 @@ test("a version that has such an object gets the check, and so do those that a l
   expect(await fleet.ok("release", "pos", ...ADA)).toEqual(["pos@1.4.5: nothing is new"]);
 });
 
-test("a version lacks the check if bundle.yaml declines it, or if it cannot roll back", async () => {
+test("a version lacks the check if bundle.yaml declines it, but not because of its floor", async () => {
   const { release } = await fleetWithDns();
   expect((await release(DNS)).checks).toEqual(LINK);
   expect(await release(DNS, "health: { hubCheck: false }\n")).toMatchObject({ version: "1.4.3", checks: undefined });
   expect(await release(DNS)).toMatchObject({ version: "1.4.4", checks: LINK });
-  expect(await release(DNS, "floor: this\n")).toMatchObject({ version: "1.4.5", checks: undefined });
+  expect(await release(DNS, "floor: this\n")).toMatchObject({ version: "1.4.5", checks: LINK });
+});
+
+test("a version that cannot roll back is refused if it adds, changes or drops such an object", async () => {
+  const { fleet, release } = await fleetWithDns();
+  const noReturn = "phases: [{ name: till, objects: { kind: Deployment }, noReturn: true }]\n";
+  const withDns = `${TILL_YAML}---\n${DNS}`;
+  const refusal = /coredns-custom can cut a site's link.*--accept cut-link:ConfigMap\/kube-system\/coredns-custom:/s;
+  await release(TILL_YAML);
+  await expect(release(withDns, noReturn)).rejects.toThrow(refusal);
+  await release(withDns);
+  await expect(release(`${withDns}data: { a: b }\n`, noReturn)).rejects.toThrow(refusal);
+  await expect(release(TILL_YAML, noReturn)).rejects.toThrow(refusal);
+  expect(fleet.newest().version).toBe("1.4.3");
+  expect(await release(withDns.replace("replicas: 2", "replicas: 3"), noReturn)).toMatchObject({ version: "1.4.4" });
 });

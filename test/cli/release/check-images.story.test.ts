@@ -102,6 +102,11 @@ test("an image that the sites run costs no pull, and is named once the registry 
   const registry = await startFakeRegistry();
   onTestFinished(() => registry.stop());
   registry.tags.set("till:1", AMD.digest).set(`till:${AMD.digest}`, AMD.digest);
+  registry.instead = ({ method, url = "" }, response) => {
+    const found = method === "GET" ? AMD.blobs.get(url.split("/").at(-1) ?? "") : undefined;
+    if (found !== undefined) response.end(found);
+    return found !== undefined;
+  };
   const fleet = await releaseFleet();
   await addSites(fleet, { pc: "role: store" });
   const till = tillWith(`${registry.host}/till:1`);

@@ -23,6 +23,7 @@ async function released(rootYaml?: string): Promise<ReleaseFleet> {
 
 test("a release raises the version, shows what it signs, and does nothing the second time", async () => {
   const fleet = await released();
+  await addSites(fleet, { "s-0": "ring: lab" });
   expect([fleet.newest().version, deployed(fleet)]).toEqual(["1.4.2", "1.4.2"]);
   await scale(fleet, 3);
   await fleet.write("notes.txt", "not of the bundle");
@@ -32,6 +33,7 @@ test("a release raises the version, shows what it signs, and does nothing the se
     "      /spec/replicas: 2 -> 3",
     "commit bundles/pos/bundle.yaml, bundles/pos/manifests/till.yaml",
     "roll out with rollouts/pos.yaml: 1.4.2 -> 1.4.3",
+    "  pos: 1 site, at once",
   ];
   const before = [fleet.refs(), fleet.git("status", "--short")];
   expect(await fleet.ok("release", "pos", "--dry-run")).toEqual([...plan, "dry run: nothing was changed"]);
@@ -79,11 +81,14 @@ test("a release says how long the planned waves soak, and how to go faster", asy
   await addSites(fleet, { "s-0": "role: store" });
   expect(await about("--dry-run")).toBe("");
 
+  // It is 08:00, and the bundle's scope keeps stores waiting for a day.
   await addSites(fleet, { "s-1": "role: store" });
-  expect(await about("--dry-run")).toMatch(/2 sites.* 1 h\b.*`skerry rollout promote pos --wave first --reason TEXT`/s);
+  expect(await about("--dry-run")).toMatch(
+    /2 sites.* ends tomorrow at 09:00 .*`skerry rollout promote pos --wave first --reason TEXT`/s,
+  );
 
   await addSites(fleet, Object.fromEntries(Array.from({ length: 8 }, (_, index) => [`t-${index}`, "role: store"])));
-  expect(await about(...ADA)).toMatch(/10 sites.* 50 h\b/);
+  expect(await about(...ADA)).toMatch(/10 sites in 4 waves\. The run ends .* at 10:00 at the earliest/);
   expect(fleet.pushed("main", ROLLOUT)).toMatch(/^waves: auto /m);
 });
 

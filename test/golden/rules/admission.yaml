@@ -150,8 +150,8 @@
     - rule: A restore pauses a completed run
       when: the hub is restored, pause north
       expect: { north is: paused, refusal: /was completed when this hub was restored/ }
-    - rule: A restore pauses a reverted run
-      when: north names v2, revert north, the hub is restored, pause north
+    - rule: A restore pauses a reverted run whose sites are not back yet
+      when: north names v2, a commits, revert north, the hub is restored, pause north
       expect: { refusal: /was reverted when this hub was restored/ }
     - rule: A restored hub does not trust its last report of a site
       when: the hub is restored

@@ -92,6 +92,9 @@
     - rule: The rollback continues after that resume
       when: revert north, the hub is restored, the restore ends, a accepts, resume north
       expect: { a gets: v1, north is: reverting }
+    - rule: A revert that has brought all sites back is not paused by a restore
+      when: revert north, a commits, b commits, the hub is restored
+      expect: { north is: reverted }
     - rule: A restored hub rolls a site back only after a new report
       when: the hub is restored, a accepts, revert north
       expect: { a gets: v1, b gets: nothing, b is: offline, north is: reverting }

@@ -239,3 +239,48 @@
       when: north names v3 soaking, a commits, the hub is restored, the restore ends, a has a new secret, resume north,
         revert north
       expect: { north is stopped: 'yes' }
+
+- given: a opens, b opens, north completes v1, a has a new secret, b has a new secret, start north --records-only
+  rules:
+    - rule: A release does not bring reverted values back
+      when: sites follow, revert north, sites follow, north names v2
+      expect: { a gets: v2, b gets: v2 }
+    - rule: That also holds before the sites have rolled back
+      when: sites follow, revert north, north names v2
+      expect: { a is assigned: v2 }
+    - rule: Such a run completes, and the next release leaves the values out too
+      when: sites follow, revert north, sites follow, north completes v2, north names v3
+      expect: { north stable: v2, a gets: v3 }
+    - rule: A late site does not get reverted values either
+      when: sites follow, revert north, sites follow, b is held, north completes v2, b is released
+      expect: { b gets: v2 }
+    - rule: A site keeps the values that an aborted run has brought
+      when: a commits, abort north, north names v2
+      expect: { a gets: v2#2 }
+    - rule: A value that a person sets after the revert goes with the release
+      when: sites follow, revert north, sites follow, a has a new secret, north names v2
+      expect: { a gets: v2#3, b gets: v2 }
+    - rule: A value that a person sets during the next run reopens its wave
+      when: sites follow, revert north, sites follow, north names v2, a commits, a has a new secret
+      expect: { a gets: v2#3 }
+    - rule: A person can deliver reverted values after all
+      when: sites follow, revert north, sites follow, north completes v2, start north --records-only
+      expect: { a gets: v2#2 }
+    - rule: A redeploy gives one site the reverted values, and it keeps them
+      when: sites follow, revert north, sites follow, north completes v2, a is redeployed, a commits, north names v3
+      expect: { a gets: v3#2, b gets: v3 }
+    - rule: A retry does not bring reverted values
+      when: sites follow, revert north, sites follow, north names v2, b commits, a fails, retry north
+      expect: { a is assigned: /^v2(?!#)/ }
+    - rule: A value that a pin has taken back stays away from that site
+      when: sites follow, a is pinned, a commits, north names v2
+      expect: { a gets: v2, b gets: v2#2 }
+
+- given: a opens, b opens, north completes v1
+  rules:
+    - rule: A value that left with its version stays away
+      when: a has a new secret, north completes v2, revert north, sites follow, north names v3
+      expect: { a gets: v3 }
+    - rule: A value with --no-return is never held back
+      when: a has a new secret with --no-return, north names v2 canary, revert north, north names v3
+      expect: { a gets: v3#2 }

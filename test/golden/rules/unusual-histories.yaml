@@ -76,9 +76,9 @@
       when: v2 has noReturn, north names v2 revertAll, c is sent a drive, a fails, north names v3, c is sent a drive,
         revert north
       expect: { c gets by drive: v1 }
-    - rule: A later run brings a reverted record again
+    - rule: A later run takes a reverted record back, although a drive has brought it
       when: 5m pass, c has a new secret, start north --records-only, c is sent a drive, revert north, north names v2
-      expect: { c gets by drive: v2#2 }
+      expect: { c gets by drive: v2 back }
     - rule: A hold keeps a newer record from a drive, although an earlier drive had it
       when: c has a new secret, north completes v2, c is sent a drive, c is held
       expect: { c gets by drive: v1 }

@@ -94,7 +94,7 @@ test("a backup of a running hub brings it back on an empty machine", async () =>
   await store.close();
   copyFileSync(at("copy.db"), at("elsewhere/copy.db"));
   dir = at("elsewhere");
-  expect(await run("restore", "copy.db")).toContain(DONE);
+  expect(await run("restore --keep-tokens", "copy.db")).toContain(DONE);
   expect(readFileSync(at("hub.yaml"), "utf8")).toBe(CONFIG);
   expect(readFileSync(at("keys/assign"), "utf8")).toBe("the assign key");
   expect(statSync(at("keys/assign")).mode & 0o777).toBe(0o600);
@@ -152,6 +152,19 @@ test("without the old database, no revoked token comes back, unless a person vou
   await changeToken("revoke", "leaver");
   expect(await run("restore --keep-tokens", "copy.db")).toContain("the token of leaver stays revoked");
   expect(await peopleWithTokens()).toEqual(["ada"]);
+});
+
+test("without the old database, no join file is valid, unless a person vouches for them", async () => {
+  expect(await run("backup", "copy.db")).toContain(WRITTEN);
+  await store.close();
+  rmSync(at("data/hub.db"));
+  const areValid = async () => (await stateIn(at("data/hub.db"))).joinBatches.map(({ revoked }) => revoked === null);
+  for (const time of ["first", "second"]) {
+    expect(await run("restore", "copy.db"), time).toContain("the join batch stores is dropped");
+    expect(await areValid()).toEqual([false]);
+  }
+  expect(await run("restore --keep-tokens", "copy.db")).toContain(DONE);
+  expect(await areValid()).toEqual([true]);
 });
 
 test("restore replaces what a new hub made, and keeps it; a changed file of a person stays", async () => {
