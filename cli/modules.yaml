@@ -262,6 +262,7 @@ release:
   - run-release.ts
   - sign-corrections.ts
   - signatures/signed-before.ts
+  - site-content.ts
   - versions/choose-version.ts
   - versions/reverted-content.ts
   - versions/rollback-warnings.ts

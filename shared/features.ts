@@ -19,7 +19,7 @@ export const SINCE = {
   hubCheck: "0.10.0",
 } as const;
 
-/** From this release on, an agent keeps the keys of objects that it takes over, and saves copies. */
+/** From this release on, an agent keeps the keys and a copy of each object that it takes over. */
 export const SAFE_TAKEOVER = "0.13.0";
 
 /** A hub serves agents from this release on. It asks people to upgrade an older one. */

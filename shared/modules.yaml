@@ -100,6 +100,7 @@ kubernetes:
   - called-services.ts
   - cel.ts
   - cluster-scoped-kinds.ts
+  - hanging-namespace.ts
   - health-checked-kinds.ts
   - health.ts
   - foreign-data.ts

@@ -178,7 +178,6 @@ export async function tryBuild(
     ...bundle.warnings,
     ...pinned.warnings,
     ...compiled.warnings,
-    ...reruns.warnings,
     ...plainSecrets.warnings,
     ...marks.warnings,
     ...moves.warnings,
@@ -208,6 +207,8 @@ export async function tryBuild(
   const harms = [
     ...(bundle.harms ?? []),
     ...compiled.harms,
+    ...reruns.harms,
+    ...rendered.harms,
     ...helmDriverHarms(files),
     ...overwrittenObjects(open),
     ...keysInConfigMaps(open),
@@ -270,7 +271,7 @@ function withDefaults(files: readonly ObjectFile[], source: BundleSource, overla
 }
 
 /** These results stand in for a part with errors, so that the other parts can still be checked. */
-const NOT_RENDERED = { images: [], faults: [], warnings: [], needed: null };
+const NOT_RENDERED = { images: [], faults: [], warnings: [], harms: [], needed: null };
 const NO_DELEGATION = { pattern: "*", keys: [], threshold: 1, epoch: 1, namespaces: ["*"], kinds: [] };
 const NO_LOCK = { file: "lock.yaml", images: {}, sizes: {}, charts: {}, where: () => "lock.yaml" };
 const NO_POSITION: ReturnType<typeof positionInHistory> = { epoch: 1, seq: 1, floor: [1, 1], prev: null };

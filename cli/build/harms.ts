@@ -1,6 +1,7 @@
 /**
  * Skerry refuses a version that it expects to do harm, until a person accepts that harm by its name
- * under `accept` in bundle.yaml. This is the only way to overrule a refusal.
+ * under `accept` in bundle.yaml. This is the only way to overrule a refusal. A command that signs
+ * something else than a version takes the name with `--accept`.
  */
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { stringifySorted } from "../../shared/documents/canonical-json.ts";
@@ -11,14 +12,20 @@ import { combineErrors } from "./error-list.ts";
 
 /** The manual has a row for each kind. */
 export const HARM_KINDS = [
+  "always-pull",
+  "blocked-helm-release",
   "cut-link",
   "install-job",
   "loss",
+  "lost-address",
   "missing-platform",
   "overwritten-object",
   "private-key",
+  "returning-key",
   "reverted",
   "skipped-migration",
+  "split-secret",
+  "stale-job",
   "storage-version",
   "takeover",
   "unreplaced-variable",
@@ -47,7 +54,7 @@ export interface Harm {
 
 /** Says which harms the owners of a bundle's folder have accepted, and in which file. */
 export interface Acceptance {
-  file: string;
+  file?: string;
   names: readonly string[];
 }
 
@@ -73,7 +80,11 @@ export function unaccepted(harms: readonly Harm[], { names }: Acceptance): Harm[
 /** Throws `policy` for each harm that nobody has accepted. */
 export function refuseHarms(harms: readonly Harm[], acceptance: Acceptance): void {
   const errors = unaccepted(harms, acceptance).map((harm) => {
-    const overrule = `If you accept this, release with \`--accept ${nameOfHarm(harm)}\`, or add that name to \`accept\` in bundle.yaml`;
+    const option = `\`--accept ${nameOfHarm(harm)}\``;
+    const overrule =
+      acceptance.file === undefined
+        ? `If you accept this, add ${option}`
+        : `If you accept this, release with ${option}, or add that name to \`accept\` in bundle.yaml`;
     return new AppError("policy", harm.message, {
       where: harm.where ?? acceptance.file,
       fix: `${harm.fix}. ${overrule}`,

@@ -42,7 +42,7 @@ function hasNoReturn({ phases = [] }: Policy): boolean {
   return phases.some(({ noReturn }) => noReturn);
 }
 
-/** Returns a harm if a version that no check can roll back adds, changes or drops such an object. */
+/** Returns a harm if a version that cannot roll back adds, changes or drops such an object. */
 export async function uncheckedLinkChanges(
   repository: Repository,
   { source, policy }: { source: BundleSource; policy: Policy },

@@ -9,6 +9,7 @@ import { RERUN_ANNOTATION, rerunAnnotationOf, secretReadsOf } from "../../shared
 import { keysWithVariables } from "../../shared/render/secret-variables.ts";
 import type { BundleSource } from "./bundle-source.ts";
 import { locationIn, type ObjectFile } from "./content/manifests.ts";
+import type { Harm } from "./harms.ts";
 
 /**
  * Marks the Jobs that run again when a secret variable gets a new value. A hook runs again, as it
@@ -19,7 +20,7 @@ export function markReruns(
   files: readonly ObjectFile[],
   { policy, rerunOnSecretChange: answers, where }: BundleSource,
   overlays: NonNullable<BundleManifest["overlays"]>,
-): { files: ObjectFile[]; faults: AppError[]; warnings: string[] } {
+): { files: ObjectFile[]; faults: AppError[]; harms: Harm[] } {
   const { secretVariables = [], phases = [] } = policy;
   const byName = Map.groupBy(files, ({ object }) => formatRef(refOf(object)));
   const secretKeys = new Map(
@@ -34,7 +35,7 @@ export function markReruns(
       overlays.every(({ patch }) => patch !== path) &&
       actionOfFile(policy.actions, path) === undefined,
   );
-  const warnings: string[] = [];
+  const harms: Harm[] = [];
   const runsAgain = (job: ObjectFile): boolean => {
     const ref = refOf(job.object);
     if (Object.hasOwn(answers, ref.name)) return answers[ref.name] === true;
@@ -45,9 +46,13 @@ export function markReruns(
     // A hook that no phase selects gets a phase of its own.
     if (phase?.noReturn === true && (job.hook === undefined || phase.objects !== undefined)) return false;
     if (job.hook !== undefined) return true;
-    warnings.push(
-      `${locationIn(job, "")}: the Job ${ref.name} reads a secret variable from the Secret ${read.ref.name}, and does not run again when that gets a new value; write \`rerunOnSecretChange: { ${ref.name}: true }\` in bundle.yaml if it must, or \`false\` for a migration`,
-    );
+    harms.push({
+      kind: "stale-job",
+      subject: ref.name,
+      message: `the Job ${ref.name} reads a secret variable from the Secret ${read.ref.name}, and would not run again when that gets a new value`,
+      fix: `write \`rerunOnSecretChange: { ${ref.name}: true }\` in bundle.yaml if it sets the password on a server, or \`false\` if it only logs in`,
+      where: locationIn(job, ""),
+    });
     return false;
   };
   const unknown = Object.keys(answers).filter((name) => jobs.every(({ object }) => object.metadata.name !== name));
@@ -60,7 +65,7 @@ export function markReruns(
           fix: "correct the name, or remove it",
         }),
     ),
-    warnings,
+    harms,
   };
 }
 

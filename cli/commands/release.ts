@@ -21,6 +21,7 @@ import { HubClient } from "../hub-client.ts";
 import { outlastHub } from "../inspect/outlast-hub.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
+import { acceptOption } from "./accept-option.ts";
 import { collect, withHubAddress, withMessageOption } from "./options.ts";
 import { findRun, IN_PROGRESS, watchRollout } from "./rollout/status.ts";
 
@@ -63,7 +64,7 @@ export function withWatchOptions(command: Command): Command {
 }
 
 function withReleaseOptions(command: Command): Command {
-  command.option("--accept <name>", "accept the harm that a refusal names, and write that into bundle.yaml", collect);
+  command.addOption(acceptOption("accept the harm that a refusal names, and write that into bundle.yaml"));
   return withWatchOptions(withCommitOptions(command));
 }
 

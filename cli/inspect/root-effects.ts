@@ -10,6 +10,7 @@ import { listFolder } from "../../shared/files/list-folder.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { verifySiteRecord } from "../../shared/verify/site-record.ts";
+import type { Harm } from "../build/harms.ts";
 import type { CliContext } from "../context.ts";
 import { readHistory, readSignedManifest } from "../git/bundle-history.ts";
 import { openRepository } from "../git/repository.ts";
@@ -22,10 +23,8 @@ import { querySites } from "./site-query.ts";
 /** `next` is not signed yet. */
 export async function rootWarnings(context: CliContext, roots: RootChain, next: TrustedRoot): Promise<string[]> {
   const folder = context.repo();
-  const sites = (await readSiteRecords(folder)).flatMap(({ id, retired }) => (retired === true ? [] : id));
+  const sites = await activeSites(folder);
   return [
-    ...returningKeys(roots, next.document),
-    ...(await lostAddresses(context, roots, next.document, sites)),
     // Anyone who can push can damage a branch, and that must not stop a change of keys.
     ...(await endedVersions(folder, roots.newest, next).catch((error: unknown) => [
       `the deployed versions cannot be checked: ${formatError(error)}`,
@@ -34,12 +33,26 @@ export async function rootWarnings(context: CliContext, roots: RootChain, next: 
   ];
 }
 
+/** No later root can undo these harms. `roots` ends with the root before `next`. */
+export async function rootHarms(context: CliContext, roots: RootChain, next: RootDocument): Promise<Harm[]> {
+  return [...returningKeys(roots, next), ...(await lostAddresses(context, roots, next))];
+}
+
+async function activeSites(folder: string): Promise<string[]> {
+  return (await readSiteRecords(folder)).flatMap(({ id, retired }) => (retired === true ? [] : id));
+}
+
 /** The draft is not signed, so anyone who can push can put a stolen key back into it. */
-function returningKeys({ chain, newest }: RootChain, next: RootDocument): string[] {
+function returningKeys({ chain, newest }: RootChain, next: RootDocument): Harm[] {
   return Object.entries(next.keys).flatMap(([name, line]) => {
     const last = chain.findLast(({ document }) => Object.values(document.keys).includes(line));
     if (last === undefined || last === newest) return [];
-    return `root ${last.document.number + 1} removed the key ${name}, and this root brings it back; if the key was stolen, correct the draft before you sign`;
+    return {
+      kind: "returning-key",
+      subject: name,
+      message: `root ${last.document.number + 1} removed the key ${name}, and this root brings it back`,
+      fix: "if the key was stolen, correct the draft",
+    };
   });
 }
 
@@ -52,15 +65,11 @@ function hasHub({ hubs }: RootDocument, url: string): boolean {
   return hubs.some((hub) => hub.url.toLowerCase() === url.toLowerCase());
 }
 
-async function lostAddresses(
-  context: CliContext,
-  { chain, newest }: RootChain,
-  next: RootDocument,
-  sites: readonly string[],
-): Promise<string[]> {
+async function lostAddresses(context: CliContext, { chain, newest }: RootChain, next: RootDocument): Promise<Harm[]> {
   const gone = newest.document.hubs.flatMap(({ url }) => (hasHub(next, url) ? [] : url)).join(", ");
   const blind = chain.flatMap(({ document }) => (sharesHub(document, next) ? [] : document.number));
-  if (gone === "" || blind.length === 0 || sites.length === 0) return [];
+  const sites = gone === "" || blind.length === 0 ? [] : await activeSites(context.repo());
+  if (sites.length === 0) return [];
   const reported = await reportedRoots(context);
   // A site that has not reported may have any root.
   const stranded = sites.filter((site) => {
@@ -73,8 +82,12 @@ async function lostAddresses(
     ? "first publish a root with the old and the new address"
     : `keep the old address open until they have root ${newest.document.number}`;
   return [
-    `root ${next.number} drops ${gone}, and these sites ${know} no other address: ${stranded.join(" ")}`,
-    `${advice}; a site that misses it needs \`skerry-agent install --join\` with a new join file`,
+    {
+      kind: "lost-address",
+      subject: `root-${next.number}`,
+      message: `root ${next.number} drops ${gone}, and these sites ${know} no other address: ${stranded.join(" ")}`,
+      fix: `${advice}; a site that misses it needs \`skerry-agent install --join\` with a new join file`,
+    },
   ];
 }
 

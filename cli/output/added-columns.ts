@@ -13,6 +13,7 @@ const ADDED_TO_RUNS = [
   "byDrive",
   "running",
   "isPartial",
+  "revertedValues",
 ];
 
 /**

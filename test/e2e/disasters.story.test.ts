@@ -254,7 +254,9 @@ test("a site that is offline while the hub moves is named, and finds it with a n
   edit(join(clone, "root.yaml"), /( +- .*)(mqtts:\/\/127.0.0.1:\d+)(.*\n)/, `$1$2$3$1${moved}$3`);
   expect(await run(publish)).not.toContain("warning");
   edit(join(clone, "root.yaml"), new RegExp(` +- .*${old}.*\n`), "");
-  expect(await run(publish)).toContain(`drops ${old}, and these sites know no other address: shop-1\n`);
+  await expect(run(publish)).rejects.toThrow(`drops ${old}, and these sites know no other address: shop-1`);
+  const harm = `lost-address:root-${readdirSync(join(clone, "root")).filter((file) => file.endsWith(".json")).length}`;
+  await run(publish.replace("root sign", `root sign --accept ${harm}`));
   await hub.stop();
   edit(join(server, "hub.yaml"), `port: ${port}`, `port: ${next}`);
   await startHub();

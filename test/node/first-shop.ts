@@ -3,15 +3,16 @@ import { join } from "node:path";
 
 const PAGE = readFileSync(join(import.meta.dirname, "../../docs/start/first-shop.md"), "utf8");
 
-/** The commands of `docs/start/first-shop.md`, by the titles of its sections. */
-export const SECTIONS: ReadonlyMap<string, string> = new Map(
-  PAGE.split(/^## /m)
-    .slice(1)
-    .map((section) => [
-      section.slice(0, section.indexOf("\n")),
-      [...section.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, commands]) => commands).join(""),
-    ]),
-);
+/** Returns the commands of a page, by the titles of its sections. */
+export function sectionsOf(page: string): ReadonlyMap<string, string> {
+  const commandsOf = (section: string): [string, string] => [
+    section.slice(0, section.indexOf("\n")),
+    [...section.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, commands]) => commands).join(""),
+  ];
+  return new Map(page.split(/^## /m).slice(1).map(commandsOf));
+}
+
+export const SECTIONS: ReadonlyMap<string, string> = sectionsOf(PAGE);
 
 export const INSTALL = "Install k3s and Skerry";
 
@@ -22,7 +23,7 @@ export const EXPECTED: RegExp = /^pos +1\/1 .*?podinfo:6\.9\.1.*^pos +1\/1 .*?po
  * The page tells a person to wait for the hub and for the agent. A script repeats these commands.
  */
 const WAIT = `skerry() {
-  case "$*" in "join create "* | "site accept "*)
+  case "$*" in "join create "* | "site accept "* | "site replace "*)
     for _ in $(seq 120); do command skerry "$@" && return; sleep 2; done
     return 1
   esac

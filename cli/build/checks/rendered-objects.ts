@@ -6,7 +6,8 @@ import type { RenderedFile } from "../../../shared/render/render.ts";
 import { type BundleDraft, renderForBuild } from "../../../shared/render/render-for-build.ts";
 import { withDetails } from "../../error-details.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
-import { pullPolicyWarnings } from "../content/pull-policy.ts";
+import { pullPolicyHarms } from "../content/pull-policy.ts";
+import type { Harm } from "../harms.ts";
 import { otherImages, pinnableImages } from "../images/custom-images.ts";
 import { schemaCheck } from "../schema/object-check.ts";
 import type { Validator } from "../schema/validator.ts";
@@ -23,6 +24,7 @@ interface Checked {
   images: BundleManifest["images"];
   faults: AppError[];
   warnings: string[];
+  harms: Harm[];
 }
 
 /**
@@ -61,7 +63,6 @@ function checkUnderDelegation(
     const { images, refusals } = renderForBuild(bundle, (rendered, sampled) => {
       objects.push(rendered);
       others.push(...otherImages(rendered.object).map(({ image }) => image));
-      warnings.push(...pullPolicyWarnings(rendered, bundle.manifest.drift.ignore));
       return [...check(rendered, sampled), ...checkedServiceErrors(bundle.manifest.health, rendered.object)];
     });
     warnings.push(...objects.flatMap((rendered) => unpinnedImageWarnings(rendered, images)));
@@ -71,6 +72,12 @@ function checkUnderDelegation(
       images: [...all].toSorted().map(imageEntry),
       faults: refusals.map(atSource),
       warnings: [...new Set(lines)],
+      harms: objects
+        .flatMap((rendered) => pullPolicyHarms(rendered, bundle.manifest.drift.ignore))
+        .map((harm) => ({
+          ...harm,
+          where: atSource(new AppError("image", harm.message, { where: harm.where })).where,
+        })),
     };
   } catch (error) {
     throw error instanceof AppError ? atSource(error) : error;

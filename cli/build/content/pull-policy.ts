@@ -4,7 +4,6 @@
  */
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { canonicalJson, equalJson } from "../../../shared/documents/canonical-json.ts";
-import { AppError } from "../../../shared/errors.ts";
 import {
   formatRef,
   isJsonObject,
@@ -18,6 +17,7 @@ import { matchesObject } from "../../../shared/kubernetes/object-selector.ts";
 import { pinnedDigest } from "../../../shared/render/images.ts";
 import { containersOf, podTemplatesOf } from "../../../shared/render/pod-template.ts";
 import type { RenderedFile } from "../../../shared/render/render.ts";
+import { type Harm, subjectOf } from "../harms.ts";
 import type { ObjectFile } from "./manifests.ts";
 
 type IgnoreRules = BundleManifest["drift"]["ignore"];
@@ -47,12 +47,17 @@ export function withPullPolicy(file: ObjectFile, ignore: IgnoreRules): ObjectFil
   return equalJson(object, file.object) ? file : { ...file, object, bytes: Buffer.from(canonicalJson(object)) };
 }
 
-/** Names the places that the build cannot change, such as a policy that a variable sets. */
-export function pullPolicyWarnings({ path, object }: RenderedFile, ignore: IgnoreRules): AppError[] {
+/** Finds the places that the build cannot change, such as a policy that a variable sets. */
+export function pullPolicyHarms({ path, object }: RenderedFile, ignore: IgnoreRules): Harm[] {
   return pullsAlways(object, ignore).map((use) => {
-    const message = `the registry is asked at every start, so after a reboot without a network the Pod stays down: write \`${use.policyKey}: IfNotPresent\``;
     const key = use.fields[use.policyKey] === "Always" ? use.policyKey : use.imageKey;
-    return new AppError("image", message, { where: `files/${path} ${formatRef(refOf(object))} ${use.path}/${key}` });
+    return {
+      kind: "always-pull",
+      subject: subjectOf(object),
+      message: "the registry is asked at every start, so after a reboot without a network the Pod stays down",
+      fix: `write \`${use.policyKey}: IfNotPresent\``,
+      where: `files/${path} ${formatRef(refOf(object))} ${use.path}/${key}`,
+    };
   });
 }
 

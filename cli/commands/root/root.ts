@@ -9,8 +9,9 @@ import { listFolder } from "../../../shared/files/list-folder.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { plainJson } from "../../../shared/plain-text.ts";
 import { parseRoot } from "../../../shared/verify/root.ts";
+import { refuseHarms, warnOfHarms } from "../../build/harms.ts";
 import type { CliContext } from "../../context.ts";
-import { rootWarnings } from "../../inspect/root-effects.ts";
+import { rootHarms, rootWarnings } from "../../inspect/root-effects.ts";
 import { rootView } from "../../inspect/root-view.ts";
 import { readNewestRoots } from "../../sign/lost-documents.ts";
 import { rightsNotes } from "../../sign/new-rights.ts";
@@ -18,6 +19,7 @@ import { readRootChain } from "../../sign/root-chain.ts";
 import { roleKeys } from "../../sign/sign-file.ts";
 import { readBytes, readSignedDocument } from "../../sign/signed-files.ts";
 import { writeRoot } from "../../sign/write-root.ts";
+import { type AcceptOption, acceptOption } from "../accept-option.ts";
 import { type SigningOptions, signAndPrint, withSigningOptions } from "../signing.ts";
 import { rootLines } from "./output.ts";
 
@@ -31,6 +33,7 @@ export function rootCommand(context: CliContext): Command {
     const roots = await readRootChain(context.repo());
     const next = parseRoot({ body: await readBytes(file), signatures: new Map() });
     context.printNotes("rights", await rightsNotes(context.repo(), roots.chain, next.document));
+    warnOfHarms(context, await rootHarms(context, roots, next.document), { names: [] });
     context.printNotes("warning", await rootWarnings(context, roots, next));
   };
   command
@@ -45,15 +48,18 @@ export function rootCommand(context: CliContext): Command {
     )
     .requiredOption("--from <root.yaml>", "draft, as for init")
     .action(write(false));
-  withSigningOptions(command.command("sign").description("sign the root with the highest number")).action(
-    async (options: SigningOptions) => {
+  withSigningOptions(command.command("sign").description("sign the root with the highest number"))
+    .addOption(acceptOption())
+    .action(async (options: SigningOptions & AcceptOption) => {
       const { file, document, previous } = await readHighestRoot(context.repo());
       if (previous !== undefined) await readNewestRoots(context.repo());
+      const roots = previous === undefined ? null : await readRootChain(context.repo());
+      if (roots !== null && roots.newest.document.number < document.number)
+        refuseHarms(await rootHarms(context, roots, document), { names: options.accept ?? [] });
       const previousKeys = previous === undefined ? {} : roleKeys(previous, previous.roles.root);
       const keys = { ...previousKeys, ...roleKeys(document, document.roles.root) };
       await signAndPrint(context, options, { fleet: document.fleet, files: [file], namespace: ROOT_NAMESPACE, keys });
-    },
-  );
+    });
   command
     .command("show")
     .description("show keys, roles and delegations of the current root, and the digest that sites pin")

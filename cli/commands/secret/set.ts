@@ -9,6 +9,7 @@ import { listFolder } from "../../../shared/files/list-folder.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { readBundleSource } from "../../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../../build/error-list.ts";
+import { type Harm, refuseHarms } from "../../build/harms.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
 import { sitesOfBatches } from "../../join/join-files.ts";
@@ -40,11 +41,12 @@ import {
 import { readRootChain } from "../../sign/root-chain.ts";
 import { readBytes, readText, readTextOrEmpty } from "../../sign/signed-files.ts";
 import { readSopsVariables } from "../../sops/read-variables.ts";
+import { type AcceptOption, acceptOption } from "../accept-option.ts";
 import { withCommitOptions } from "../release.ts";
 
 const NAMED_VARIABLES = 5;
 
-interface SetOptions extends CommitOptions {
+interface SetOptions extends AcceptOption, CommitOptions {
   selector?: string;
   site?: string[];
   random?: true;
@@ -96,7 +98,8 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
         "give each site, also a later one, the value that it has for this other variable",
       ).conflicts(["selector", "site", "random", "fromFile", "from", "fromSops", "also"]),
     )
-    .option("--no-return", "after a leak: a site that has started with the new value refuses the older ones");
+    .option("--no-return", "after a leak: a site that has started with the new value refuses the older ones")
+    .addOption(acceptOption());
   withCommitOptions(set).action(async (bundle: string = "", name: string = "", given: SetOptions) => {
     const options = { ...given, ...(given.site && { site: await siteIdsInRepository(context, given.site) }) };
     const { fromSops } = options;
@@ -107,7 +110,7 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
         });
       }
       const signing = await openSigningContext(context, options);
-      return setValues(signing, (before, sites) => entriesFromSops(signing, fromSops, before, sites, options));
+      return setValues(signing, options, (before, sites) => entriesFromSops(signing, fromSops, before, sites, options));
     }
     const parseVariable = (text: string): Variable => ({
       bundle: text.replace(/\/.*/s, ""),
@@ -127,7 +130,7 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
     }
     const signing = await openSigningContext(context, options);
     for (const each of [{ bundle, name }, ...others]) await requireDeclared(signing, each.bundle, [each.name]);
-    await setValues(signing, async (before, sites) => {
+    await setValues(signing, options, async (before, sites) => {
       if (options.sameAs !== undefined)
         return copiedEntries(context, before, parseVariable(options.sameAs), { bundle, name }, options);
       const { entry: first, content } = await readEntry(context, { bundle, name }, options);
@@ -160,12 +163,13 @@ export function setVariables(
     noteSitesWithoutValue(context, before, entries, sites, options);
     return added;
   };
-  return setValues(signing, read);
+  return setValues(signing, options, read);
 }
 
 /** Sets all entries in one signed change. `read` asks for values only if the user can sign them. */
 async function setValues(
   signing: SigningContext,
+  { accept = [] }: SetOptions,
   read: (before: ValuesFile, sites: readonly SignedSite[]) => Promise<OpenEntry[]>,
 ): Promise<void> {
   const { context, checkout } = signing;
@@ -199,7 +203,7 @@ async function setValues(
     file = next;
   }
   if (file === start) file = { ...before, scopes };
-  else warnOfPartners(context, opened, changed, added);
+  else refuseHarms(splitSecrets(opened, changed, added), { names: accept });
   const changes = await changedRecords(
     new Sealer(file, () => Promise.resolve(keys)),
     context.progress.over("sealing", sites),
@@ -314,22 +318,22 @@ function printSet(context: CliContext, entry: Entry, before: ValuesFile, after: 
 }
 
 /** Variables that were set in one command have the same seed. */
-function warnOfPartners(
-  context: CliContext,
+function splitSecrets(
   opened: readonly OpenEntry[],
   variables: readonly Variable[],
   added: readonly OpenEntry[],
-): void {
+): Harm[] {
   const isSet = ({ entry }: OpenEntry): boolean => variables.some((each) => isOf(each, entry));
   const seeds = new Set(opened.filter(isSet).map(({ content }) => content.seed));
   for (const { content } of added) seeds.delete(content.seed);
-  const partners = opened.filter((each) => !isSet(each) && seeds.has(each.content.seed));
-  context.printNotes(
-    "warning",
-    [...new Set(partners.map(({ entry }) => variableOf(entry)))].map(
-      (name) => `${name} had the same value, and keeps the old one; to change both, run this with --also ${name}`,
-    ),
-  );
+  return opened
+    .filter((each) => !isSet(each) && seeds.has(each.content.seed))
+    .map(({ entry }) => ({
+      kind: "split-secret",
+      subject: variableOf(entry),
+      message: `${variableOf(entry)} has the same value and would keep the old one, so a client could no longer log in`,
+      fix: `to change both, run this with --also ${variableOf(entry)}`,
+    }));
 }
 
 /** Finds a misspelt name before it is in thousands of records. */
@@ -399,7 +403,7 @@ async function readValue(context: CliContext, name: string, file: string | undef
   return parseValue((await context.readHidden?.(`${name}: `)) ?? Buffer.alloc(0), "standard input");
 }
 
-/** `joining` are the sites of join batches that have no record yet. They may wait for this value. */
+/** `joining` are the sites of join batches that have no record yet, and may wait for the value. */
 function requireSites(
   context: CliContext,
   entry: Entry,

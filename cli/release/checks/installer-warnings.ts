@@ -31,7 +31,7 @@ export function installerWarnings(before: BundleVersion | null, after: BundleVer
         warnings.add(
           `Sites cannot see the health of what ${name} installs or configures, so a wave can pass although that is broken. Add a check under health.checks in bundle.yaml.`,
         );
-      for (const text of reinstallWarnings(former, object, next, after)) warnings.add(text);
+      for (const text of reinstallWarnings(former, object, after)) warnings.add(text);
     }
   }
   return [...warnings];

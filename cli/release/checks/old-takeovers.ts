@@ -14,8 +14,8 @@ import type { ReleasePlan } from "../plan-release.ts";
 const NAMED_SITES = 10;
 
 /**
- * Returns a harm if a new rollout gives a bundle to sites whose agents could damage the objects that
- * they take over. Only a site knows whether it has these objects already.
+ * Returns a harm if a new rollout gives a bundle to sites whose agents could damage the objects
+ * that they take over. Only a site knows whether it has these objects already.
  */
 export async function oldTakeovers(
   { context, checkout }: SigningContext,

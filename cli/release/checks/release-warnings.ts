@@ -17,6 +17,7 @@ import { nameSites } from "../../records/change-records.ts";
 import { readSiteRecord, readSiteRecords } from "../../sign/write-site-records.ts";
 import { plannedContent } from "../describe-version.ts";
 import type { ReleasePlan } from "../plan-release.ts";
+import { helmChartHarms } from "./helm-chart-harms.ts";
 import { hotfixWarnings } from "./hotfix-warnings.ts";
 import { immutableChanges } from "./immutable-changes.ts";
 import { installerWarnings } from "./installer-warnings.ts";
@@ -60,7 +61,7 @@ export async function checkEffects({ context, checkout }: SigningContext, plan: 
   // The hub serves no agent that is older than `OLDEST_AGENT`, so most releases need not ask it.
   if (minAgent !== undefined && !isAtLeast(OLDEST_AGENT, minAgent))
     await warnOfOldAgents(context, { needed: minAgent, isConcerned });
-  return [...harms, ...steps.harms];
+  return [...harms, ...steps.harms, ...helmChartHarms(before, built)];
 }
 
 async function versionBefore(repository: Repository, { name, prev }: BundleManifest): Promise<VersionContent | null> {

@@ -143,11 +143,14 @@ test.each<[string, KubeObject, KubeObject[], string | null]>([
 test("a changed CronJob whose Pod the API server refuses is a loss, and an unchanged one is not tried", async () => {
   const site = await openShop();
   await lossesAfter(site, 1, [report({})]);
-  const asked = playAdmission(site, () => [403, 'pods "report" is forbidden: violates PodSecurity "baseline:latest"']);
+  const asked = playAdmission(site, () => [
+    403,
+    'pods "report" is forbidden: no PriorityClass with name low was found',
+  ]);
   expect(await lossesAfter(site, 2, [till(), report({})])).toEqual([]);
   expect(asked).toEqual([]);
-  expect(await lossesAfter(site, 3, [till(), report({ hostNetwork: true })])).toEqual([
-    expect.stringMatching(/^CronJob shop\/report cannot get a new Pod .*PodSecurity/),
+  expect(await lossesAfter(site, 3, [till(), report({ priorityClassName: "low" })])).toEqual([
+    expect.stringMatching(/^CronJob shop\/report cannot get a new Pod .*PriorityClass/),
   ]);
 });
 

@@ -68,7 +68,7 @@ test("a site gets the policy, unless it takes the workload over or a variable se
     await fleet.write("bundles/pos/manifests/till.yaml", till);
     fleet.commit("pull policy");
     const { code, err } = await fleet.skerry("bundle", "build", "bundles/pos");
-    expect(code).toBe(0);
+    if (code !== 0) return { err, policy: "refused" };
     const { out } = await fleet.skerry("bundle", "render", "pos@1.4.2", "--site", "s-0017");
     return { err, policy: /"imagePullPolicy":"(\w+)"/.exec(out.join())?.[1] };
   };
@@ -76,5 +76,9 @@ test("a site gets the policy, unless it takes the workload over or a variable se
   const takeover = "drift: { ignore: [{ paths: [/spec/template/spec/containers/0/image], only: digest }] }\n";
   expect(await build("Always", takeover)).toEqual({ err: [], policy: "Always" });
   const variables = "variables: { PULL: { default: IfNotPresent, enum: [IfNotPresent, Always] } }\n";
-  expect((await build("${PULL}", variables)).err).toEqual([expect.stringMatching(/till\.yaml:15 .*stays down/)]);
+  const { err, policy } = await build("${PULL}", variables);
+  expect([policy, err.join("\n")]).toEqual([
+    "refused",
+    expect.stringMatching(/stays down.*till\.yaml:15.*always-pull:/s),
+  ]);
 });

@@ -90,8 +90,10 @@ test("a hook that reads the variable runs again with a new value, a migration do
         `${DECLARED}\nphases: [{ name: data, objects: { name: migrate }, noReturn: true }]\nrerunOnSecretChange: { ${answers} }`,
       ),
     );
-  const { err, objects } = await withAnswers("seed: false, register: true");
-  expect(err).toEqual([expect.stringMatching(/^warning: .*write `rerunOnSecretChange: \{ unclear: true \}`/)]);
+  const refusal = /^policy: .*write `rerunOnSecretChange: \{ unclear: true \}`.*stale-job:unclear/s;
+  expect((await withAnswers("seed: false, register: true")).err.join("\n")).toMatch(refusal);
+  const { err, objects } = await withAnswers("seed: false, register: true, unclear: false");
+  expect(err).toEqual([]);
   const marked = objects.filter((object) => rerunAnnotationOf(object) === "true");
   expect(marked.map(({ metadata }) => metadata.name).toSorted()).toEqual(["make-user", "register"]);
   expect((await withAnswers("sead: false")).err).toEqual([expect.stringContaining("has no Job named sead")]);

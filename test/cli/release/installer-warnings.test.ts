@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { helmChartHarms } from "../../../cli/release/checks/helm-chart-harms.ts";
 import { installerWarnings } from "../../../cli/release/checks/installer-warnings.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment } from "../../agent/reconcile/lab-site.ts";
@@ -52,13 +53,13 @@ it("sites see the effect of a ConfigMap that the bundle reads", () => {
   expect(installerWarnings(null, version([map("kube-system", "vip"), reader]))).toEqual([]);
 });
 
-it("warns of a chart that moves to another namespace, but not of a usual upgrade", () => {
-  const warningsOf = (spec: JsonObject) =>
-    installerWarnings(version([CHART]), version([{ ...CHART, spec: { targetNamespace: "shop", ...spec } }], CHECKED));
-  expect(warningsOf({ version: "2" })).toEqual([]);
-  expect(warningsOf({ version: "2", failurePolicy: "reinstall" })).toEqual([]);
-  expect(warningsOf({ targetNamespace: "bar", failurePolicy: "retry" })).toEqual([
-    expect.stringContaining("in shop keeps running"),
+it("refuses a chart that moves to another namespace, but not a usual upgrade", () => {
+  const harmsOf = (spec: JsonObject) =>
+    helmChartHarms(version([CHART]), version([{ ...CHART, spec: { targetNamespace: "shop", ...spec } }]));
+  expect(harmsOf({ version: "2" })).toEqual([]);
+  expect(harmsOf({ version: "2", failurePolicy: "reinstall" })).toEqual([]);
+  expect(harmsOf({ targetNamespace: "bar", failurePolicy: "retry" })).toMatchObject([
+    { kind: "loss", message: expect.stringContaining("in shop keeps running") },
   ]);
 });
 
@@ -73,8 +74,8 @@ it.each([
   const configs =
     other === null ? [] : [{ ...CHART, kind: "HelmChartConfig", spec: other ? { failurePolicy: other } : {} }];
   const changed = { ...CHART, spec: { targetNamespace: "shop", ...(own && { failurePolicy: own }) } };
-  const warnings = installerWarnings(version([CHART, ...configs]), version([changed, ...configs], CHECKED));
-  expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
+  const harms = helmChartHarms(version([CHART, ...configs]), version([changed, ...configs]));
+  expect(harms.map(({ message }) => message)).toEqual(texts.map((text) => expect.stringContaining(text)));
 });
 
 it("warns that Flux uninstalls a release that gets another name", () => {

@@ -27,7 +27,7 @@ async function renaming() {
 test("--same-as gives both bundles one value at each site, also at a shop that opens later", async () => {
   const { fleet, ada, valueAt, values } = await renaming();
   const before = values();
-  expect(await ada.ok([...COPY, "--same-as", "pos", ...ADA])).not.toContain("keeps the old one");
+  await ada.ok([...COPY, "--same-as", "pos", ...ADA]);
   const [reportKeys] = readFileSync(join(fleet.base, "site.yaml"), "utf8").match(/^reportKeys.*/m) ?? [];
   const draft = `id: s-4\nlabels: { ring: lab }\nbundles: [pos, till]\n${reportKeys}\nbox: ${boxOf("s-4").recipient}\n`;
   await fleet.write("sites/s-4.yaml", draft);

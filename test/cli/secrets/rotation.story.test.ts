@@ -85,7 +85,13 @@ test("a database and its client get the same random value, also at a later site"
   await ada.ok(["secret", "sign", ...ADA]);
   expect(["s-1", "s-2", "s-3"].map(ofDatabase)).toEqual([values()[0], values()[1], null]);
   expect(new Set(values()).size).toBe(3);
-  expect(await ada.ok([...SET, "--random", "--dry-run"])).toContain("run this with --also db/PASSWORD");
+  const before = values();
+  expect(await ada.refused([...SET, "--random", ...ADA])).toMatch(
+    /--also db\/PASSWORD.*--accept split-secret:db\/PASSWORD/s,
+  );
+  expect(values()).toEqual(before);
+  await ada.ok([...SET, "--random", "--accept", "split-secret:db/PASSWORD", ...ADA]);
+  expect([ofDatabase("s-1"), values()[0] === before[0]]).toEqual([before[0], false]);
   for (const only of [["PASSWORD"], ["db"], ["db/PASSWORD", "--site", "s-1"]]) {
     expect((await ada.ok(["get", "secret", ...only])).match(/\w*PASSWORD(?= {2})/g)).toEqual(["PASSWORD"]);
   }

@@ -142,7 +142,8 @@ test("a root that removed a stolen key cannot be reverted, or replaced with that
   fleet.git("reset", "--quiet", "--hard", "HEAD~");
   await restore(fleet, await ada.refused(ROTATE, "new"));
   await ada.ok(ROTATE, "new");
-  expect(await signRoot(fleet, ONE_SIGNER, ADA)).toContain("root 2 removed the key bob, and this root brings it back");
+  await expect(signRoot(fleet, ONE_SIGNER, ADA)).rejects.toThrow(/root 2 removed the key bob.*returning-key:bob/s);
+  await fleet.ok("root", "sign", "--accept", "returning-key:bob", ...ADA);
 });
 
 test("a root without valid signatures in the history of the branch trust blocks nothing", async () => {

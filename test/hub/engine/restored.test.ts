@@ -177,7 +177,7 @@ test("after a restore, an edit of another line does not start a version that was
   await lab.pass(6);
   expect(phases()).toEqual([
     ["pos-1", "superseded"],
-    ["pos-2", "paused"],
+    ["pos-2", "reverted"],
   ]);
   const words = lab.hub.read().rollouts.find(({ name }) => name === "pos")?.refused;
   expect(words).toContain("pos 1.1.0 was reverted in run pos-2 by kim: wrong receipts");

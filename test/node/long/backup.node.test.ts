@@ -1,33 +1,21 @@
-import { execFileSync } from "node:child_process";
-import { chmodSync, cpSync, mkdirSync, readFileSync, realpathSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { prebuilt } from "../../k8s/prebuilt.ts";
 import { CHECKOUT } from "../agent-image.ts";
 import { useShop } from "../shop.ts";
 import { eventually } from "../wait.ts";
+import { addRestic, RESTIC } from "./program-images.ts";
 
 /** Runs examples/restic-backup. The tests build on each other. */
 
 const shop = useShop();
 const { node, fleet, registry } = shop;
-const RESTIC = join(await prebuilt("restic"), "restic");
 const PORT = 21600;
 const siteKey = ["--key", fleet.key("site")];
 const example = (file: string): string => readFileSync(join(CHECKOUT, "examples/restic-backup", file), "utf8");
 
 let [resticImage, password] = ["", ""];
-
-function addRestic(root: string): void {
-  // This build needs no library, but it starts through the system's loader, as the shell does.
-  const [loader = ""] = /\/\S*ld-linux\S+/.exec(execFileSync("ldd", ["/bin/sh"], { encoding: "utf8" })) ?? [];
-  cpSync(realpathSync(loader), join(root, loader));
-  cpSync(RESTIC, join(root, "bin/restic"));
-  // restic keeps its packs there until they are uploaded.
-  mkdirSync(join(root, "tmp"));
-  chmodSync(join(root, "tmp"), 0o1777);
-}
 
 async function release(version: string, schema: number): Promise<void> {
   const busybox = await registry.pushApp("busybox:1.37.0");
