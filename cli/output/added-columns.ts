@@ -14,6 +14,7 @@ const ADDED_TO_RUNS = [
   "running",
   "isPartial",
   "revertedValues",
+  "versionWasReverted",
 ];
 
 /**

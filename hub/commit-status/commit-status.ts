@@ -9,6 +9,7 @@ import type { CommitStatus } from "../store/store.ts";
 import { type FleetFacts, fleetFacts, nextStep, runHealth, unhealthyByBundle } from "../views/runs/run-summary.ts";
 import { whyNoRunOfFile } from "../views/runs/standing-view.ts";
 import type { RunSnapshot, Snapshot } from "../views/snapshot.ts";
+import { unsentRevertedStatuses } from "./reverted-status.ts";
 import { unsentWaitingStatuses } from "./waiting-status.ts";
 
 const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
@@ -23,7 +24,7 @@ export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, Com
     const isLeftPending = before?.state === "pending" && before.commit !== status.commit;
     return [...(isLeftPending ? finalStatus(before, snapshot) : []), withMerges(status, snapshot)];
   });
-  return [...ofRuns, ...unsentWaitingStatuses(snapshot, sent)];
+  return [...ofRuns, ...unsentWaitingStatuses(snapshot, sent), ...unsentRevertedStatuses(snapshot, sent)];
 }
 
 /** A Git host would refuse a commit that it does not have, so only those of `main` count. */

@@ -1,15 +1,13 @@
 import type { Sample } from "../../shared/prometheus-text.ts";
-import { DELIVERY_WINDOW_MS, type Delivery, deliveryOf } from "../views/bundles/delivery.ts";
+import { recentDelivery } from "../views/bundles/bundle-details.ts";
+import type { Delivery } from "../views/bundles/delivery.ts";
 import { allRuns, type Snapshot } from "../views/snapshot.ts";
 import { metric } from "./fleet-metrics.ts";
 
 /** Returns the four DORA metrics of each bundle. */
-export function deliveryMetrics(snapshot: Pick<Snapshot, "runs" | "archive" | "now">): string {
-  const byBundle = Map.groupBy(allRuns(snapshot), ({ target }) => target.bundle);
-  const figures = [...byBundle].map(([bundle, ofBundle]): [string, Delivery] => [
-    bundle,
-    deliveryOf(ofBundle, snapshot.now - DELIVERY_WINDOW_MS),
-  ]);
+export function deliveryMetrics(snapshot: Snapshot): string {
+  const bundles = new Set(allRuns(snapshot).map(({ target }) => target.bundle));
+  const figures = [...bundles].map((bundle): [string, Delivery] => [bundle, recentDelivery(bundle, snapshot)]);
   const samples = (value: (delivery: Delivery) => number | null) =>
     figures.flatMap(([bundle, delivery]): Sample[] => {
       const figure = value(delivery);

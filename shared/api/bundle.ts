@@ -54,8 +54,8 @@ const FATE_STATES = [
 const fate = z.object({
   rollout: dnsLabel,
   state: openEnum(FATE_STATES),
-  /** This run has brought the version. */
-  run: dnsLabel,
+  /** This run has brought the version. A merged version that waits for its turn has none. */
+  run: z.optional(dnsLabel),
   /** These say when, by whom and why the version was reverted or aborted. */
   at: z.optional(timestamp),
   who: z.optional(z.string()),

@@ -343,6 +343,8 @@ export const runView = z.object({
   rollback: z.exactOptional(z.object({ back: count, of: count })),
   /** Is set if the run is superseded, and it or its version was reverted. */
   wasReverted: z.exactOptional(z.literal(true)),
+  /** Is set if the run only brings site records, and its version has been reverted since. */
+  versionWasReverted: z.exactOptional(z.literal(true)),
   /** For a superseded run, this counts its sites that still report its version. */
   running: z.exactOptional(count),
   /** Is set if the run has further sites, which the caller's role does not cover. */

@@ -199,3 +199,51 @@ test("a merge's page leads to exactly the sites that its change has reached", as
   await page.goto(new URL(`/sites?find=commit:${MERGE.slice(0, 10)}`, page.url()).href);
   await page.getByText(new RegExp(`^${count} of \\d+ sites`)).waitFor();
 });
+
+test("the preview of a revert follows a release, and an empty reason is named in plain words", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0");
+  const page = await open(lab, "/bundles/pos");
+  await page.getByRole("button", { name: "Revert to an earlier version" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByText("This reverts pos 1.1.0 to 1.0.0").waitFor();
+  await lab.release("1.2.0");
+  await dialog.getByText("This reverts pos 1.2.0 to 1.1.0").waitFor();
+  await send(page, "Revert", " ");
+  await dialog.getByLabel("Reason").and(page.locator(":invalid")).waitFor();
+  expect(await dialog.innerText()).not.toMatch(/\/reason|\dT\d\d:\d\d/);
+});
+
+test("a list of held sites confirms their release, and drops their rows", async () => {
+  const lab = await ShopLab.running();
+  const page = await open(lab, "/sites");
+  const dialog = page.getByRole("dialog");
+  const actOnTwo = async (verb: string, answer: RegExp): Promise<void> => {
+    for (const site of ["s-1", "s-2"]) await page.getByLabel(`Select ${site}`).check();
+    await page.getByRole("button", { name: verb, exact: true }).click();
+    await send(page, verb, "stock-taking");
+    await dialog.getByText(answer).waitFor();
+    await dialog.getByRole("button", { name: "Close" }).click();
+  };
+  await actOnTwo("Hold", /s-1: .*s-2: /s);
+  await page.goto(new URL("/sites?cause=held", page.url()).href);
+  await page.getByText("2 of 4 sites").waitFor();
+  await actOnTwo("Release", /s-1: .*s-2: /s);
+  await page.getByText("No site matches the filter.").waitFor();
+});
+
+test("a phone can sort the list, and the count of a state is what the search for its word finds", async () => {
+  const lab = await ShopLab.running();
+  await lab.disconnect("s-3");
+  await lab.pass(15);
+  const page = await open(lab, "/sites");
+  await page.setViewportSize({ width: 360, height: 900 });
+  const firstRow = page.locator("tbody tr").first();
+  await firstRow.getByText("s-3").waitFor();
+  await page.getByLabel("Sort by").selectOption("site");
+  await firstRow.getByText("s-1").waitFor();
+  await page.getByRole("button", { name: /3.*healthy/ }).waitFor();
+  await page.getByLabel("Find").fill("healthy");
+  await page.getByText("3 of 4 sites").waitFor();
+  await check(page, "list-phone");
+});

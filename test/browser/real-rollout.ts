@@ -111,7 +111,7 @@ async function startOnlyRecords(page: Page): Promise<void> {
 }
 
 /** Signs the person before out. The page is the same afterwards. */
-async function signIn(page: Page, token: string): Promise<void> {
+export async function signIn(page: Page, token: string): Promise<void> {
   const url = page.url();
   const signOut = page.getByRole("button", { name: "Sign out" });
   const link = page.getByRole("link", { name: "Sign in" });
@@ -129,7 +129,7 @@ async function signIn(page: Page, token: string): Promise<void> {
 }
 
 /** `effect`: what the dialog must say before the verb is sent. */
-async function act(page: Page, verb: string, reason: string, effect = ""): Promise<void> {
+export async function act(page: Page, verb: string, reason: string, effect = ""): Promise<void> {
   await page.getByRole("button", { name: verb, exact: true }).click(STEP);
   const dialog = page.getByRole("dialog");
   await dialog.getByText(effect).first().waitFor(STEP);

@@ -11,12 +11,22 @@ import { CONTROL } from "./machine.ts";
 import { putFile } from "./registry.ts";
 import type { Shop } from "./shop.ts";
 
+interface Programs {
+  /** Maps further commands to the arguments of `control.sh` that run them. */
+  more?: Record<string, string>;
+  /** `skerry` finds its tools in these folders. */
+  path?: string | undefined;
+}
+
 /** The operator is in the WAN, and the person who installs the agent is at the node. */
-export function installPrograms({ node: { folder } }: Shop, more: Record<string, string> = {}): void {
+export function installPrograms(
+  { node: { folder } }: Shop,
+  { more = {}, path = process.env["PATH"] }: Programs = {},
+): void {
   const program = (name: string) => `${process.execPath} ${CHECKOUT}/dist/${name}.js`;
   const programs = {
     git: "wan git",
-    skerry: `wan env NODE_EXTRA_CA_CERTS=${folder}/ca.crt ${program("skerry")}`,
+    skerry: `wan env PATH=${path} NODE_EXTRA_CA_CERTS=${folder}/ca.crt SSL_CERT_FILE=${folder}/ca.crt ${program("skerry")}`,
     "skerry-hub": `wan ${program("skerry-hub")}`,
     "skerry-agent": `node ${program("skerry-agent")}`,
     kubectl: "node kubectl",

@@ -53,9 +53,13 @@ export interface RollbackPreview {
 
 type Scope = Pick<Revert, "because" | "covers" | "isLocal" | "keepsValuesSince">;
 
-/** If a run only brought newer site records, a person's revert takes back only those records. */
+/**
+ * If a run only brought newer site records, a person's revert takes back only those records. The
+ * revert of an earlier run does not take back the values that later runs have brought.
+ */
 export function scopeOfPerson(run: Run, because: Revert["because"]): Scope {
-  return { because, covers: isAboutRecords(run) ? "changed" : "rollout" };
+  if (isAboutRecords(run)) return { because, covers: "changed" };
+  return { because, covers: "rollout", ...(run.superseded && { keepsValuesSince: run.superseded.at }) };
 }
 
 /**

@@ -2,7 +2,7 @@ import type { BundleDetails, BundleVersionView, FateView } from "../../../shared
 import type { PageView } from "../../../shared/api/pages.ts";
 import { isOldAtSites } from "../../../shared/findings/status/arrange.ts";
 import { BROKEN_SITES } from "../../../shared/findings/status/entries.ts";
-import { runHref, sitesHref } from "../../../shared/findings/status/links.ts";
+import { rolloutHref, runHref, sitesHref } from "../../../shared/findings/status/links.ts";
 import { leadingStage } from "../../../shared/findings/status/stage-text.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { fateLabel, stopText } from "../../../shared/texts/fate-text.ts";
@@ -103,7 +103,9 @@ export function BundlePage({ name, crashes, isAtBrokenSite }: { name: string } &
 }
 
 function RevertButton({ bundle, versions }: BundleDetails) {
-  const newest = versions.findIndex(({ rollouts = [] }) => rollouts.some(({ state }) => state !== "reverted"));
+  const newest = versions.findIndex(({ rollouts = [] }) =>
+    rollouts.some(({ state }) => state !== "reverted" && state !== "waiting"),
+  );
   const hasWayBack = versions.slice(newest + 1).some(isRevertTarget);
   if (!hasWayBack || !mayUse("revert")) return null;
   return (
@@ -122,7 +124,11 @@ function Fates({ fates }: { fates: readonly FateView[] }) {
         const fate = same[0] as FateView;
         return (
           <div key={key}>
-            <a href={runHref({ rollout: fate.rollout, id: fate.run })}>
+            <a
+              href={
+                fate.run === undefined ? rolloutHref(fate.rollout) : runHref({ rollout: fate.rollout, id: fate.run })
+              }
+            >
               <Badge sign={fateLabel(fate)} />
             </a>
             {lines.length > 1 && (

@@ -1,4 +1,4 @@
-import type { BundleDetails, BundleList, BundleVersionView } from "../../../shared/api/bundle.ts";
+import type { BundleDetails, BundleList, BundleVersionView, FateView } from "../../../shared/api/bundle.ts";
 import type { AuthoredCommit } from "../../../shared/api/commits.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { formatError } from "../../../shared/errors.ts";
@@ -6,13 +6,13 @@ import { ownValue } from "../../../shared/own-value.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { BundleVersion } from "../../repository/repository-state.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
-import type { AnyRun } from "../../rollout/model/archived-run.ts";
+import { waitingVersions } from "../runs/promotion-view.ts";
 import { resultOf } from "../runs/rollout-details.ts";
 import { crashRates } from "../sites/site-crashes.ts";
 import { allRuns, type Snapshot } from "../snapshot.ts";
 import { authoredCommitOf } from "./authored-commits.ts";
 import { bundleHistory } from "./bundle-history.ts";
-import { DELIVERY_WINDOW_MS, deliveryOf } from "./delivery.ts";
+import { DELIVERY_WINDOW_MS, type Delivery, deliveryOf } from "./delivery.ts";
 import { knownVersions, versionOf, versionsAndRemovals } from "./known-versions.ts";
 import { fateView, hasVersionFailed, versionAccounts } from "./version-accounts.ts";
 import type { VersionChanges } from "./version-log.ts";
@@ -78,7 +78,7 @@ export function bundleDetails(bundle: string, snapshot: Snapshot, changes: Versi
       digest: isRefused ? null : key,
       ...(found?.version.kind === "accepted" && found.version.removes && { removes: true }),
       ...publicationOf(found?.version, snapshot.mainCommits, found && authoredCommitOf(snapshot, bundle, found.name)),
-      rollouts: accounts.fatesOf(bundle, key).map(fateView),
+      rollouts: [...accounts.fatesOf(bundle, key).map(fateView), ...waitingFates(bundle, found?.name, snapshot)],
       runs: (started.get(key) ?? []).map((run) => ({
         id: run.id,
         rollout: run.rollout,
@@ -93,11 +93,17 @@ export function bundleDetails(bundle: string, snapshot: Snapshot, changes: Versi
   });
   const history = bundleHistory(runs, members, changes, (digest) => hasVersionFailed(accounts.fatesOf(bundle, digest)));
   const isPartial = accounts.isPartial(bundle) || undefined;
-  return { bundle, isPartial, versions, history, delivery: deliveryView(runs, snapshot.now) };
+  return { bundle, isPartial, versions, history, delivery: deliveryView(bundle, snapshot) };
 }
 
-function deliveryView(runs: readonly AnyRun[], now: number): BundleDetails["delivery"] {
-  const { deployments, leadTimeMs, failureRatio, restoreTimeMs } = deliveryOf(runs, now - DELIVERY_WINDOW_MS);
+/** Returns the bundle's DORA metrics for the last 30 days. */
+export function recentDelivery(bundle: string, snapshot: Snapshot): Delivery {
+  const accounts = versionAccounts(snapshot);
+  return deliveryOf(accounts.runsOf(bundle), snapshot.now - DELIVERY_WINDOW_MS, (run) => accounts.isReverted(run));
+}
+
+function deliveryView(bundle: string, snapshot: Snapshot): BundleDetails["delivery"] {
+  const { deployments, leadTimeMs, failureRatio, restoreTimeMs } = recentDelivery(bundle, snapshot);
   const seconds = (ms: number | null) => (ms === null ? null : Math.round(ms / 1000));
   return {
     days: DELIVERY_WINDOW_MS / 86_400_000,
@@ -106,6 +112,15 @@ function deliveryView(runs: readonly AnyRun[], now: number): BundleDetails["deli
     changeFailureRatio: failureRatio,
     restoreTimeSeconds: seconds(restoreTimeMs),
   };
+}
+
+/** A merged version that waits for its turn has no run yet. */
+function waitingFates(bundle: string, version: string | undefined, snapshot: Snapshot): FateView[] {
+  return [...waitingVersions(snapshot)].flatMap(([rollout, waiting]): FateView[] => {
+    const file = snapshot.rolloutFiles?.get(rollout);
+    const isOwn = file?.kind === "read" && file.spec.bundle === bundle && waiting.version === version;
+    return isOwn ? [{ rollout, state: "waiting" }] : [];
+  });
 }
 
 /** A refused version is keyed by its name, because its digest cannot be trusted. */

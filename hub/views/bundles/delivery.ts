@@ -28,8 +28,13 @@ type FinishedRun = Pick<Run, "rollout" | "startedAt" | "begunAt" | "committedAt"
 
 /**
  * Counts what happened after `since`. `runs` must belong to one bundle and be sorted oldest first.
+ * `isReverted` also knows the versions that the revert of a later run has passed.
  */
-export function deliveryOf(runs: readonly FinishedRun[], since: number): Delivery {
+export function deliveryOf<Each extends FinishedRun>(
+  runs: readonly Each[],
+  since: number,
+  isReverted: (run: Each) => boolean,
+): Delivery {
   const begun = runs
     .filter((run) => run.begunAt !== undefined && !keepsVersions(run))
     .map((run) => ({ run, ...milestonesOf(run) }));
@@ -44,10 +49,11 @@ export function deliveryOf(runs: readonly FinishedRun[], since: number): Deliver
     return ends.length === 0 ? [] : [Math.min(...ends.map(Number)) - failedAt];
   });
   const ended = new Set([...completed, ...failed]).size;
+  const bad = new Set([...failed, ...completed.filter(({ run }) => isReverted(run))]).size;
   return {
     deployments: completed.length,
     leadTimeMs: median(leadTimes),
-    failureRatio: ended === 0 ? null : failed.length / ended,
+    failureRatio: ended === 0 ? null : bad / ended,
     restoreTimeMs: median(restoreTimes),
   };
 }

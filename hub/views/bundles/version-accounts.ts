@@ -11,7 +11,7 @@ import { type History, historyOf } from "../../rollout/facts/history.ts";
 import type { RolloutRecord } from "../../rollout/facts/rollout-record.ts";
 import { type AnyRun, oldestFirst } from "../../rollout/model/archived-run.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
-import { isStopped, type Revert } from "../../rollout/model/run.ts";
+import { isFinal, isStopped, type Revert } from "../../rollout/model/run.ts";
 import type { Snapshot } from "../snapshot.ts";
 
 /** Says what became of a version in one rollout. */
@@ -29,9 +29,7 @@ type Sources = Pick<Snapshot, "runs" | "archive" | "members" | "limited">;
 const KNOWN = new WeakMap<Sources, VersionAccounts>();
 
 export function versionAccounts(snapshot: Sources): VersionAccounts {
-  const accounts = KNOWN.get(snapshot) ?? new VersionAccounts(snapshot);
-  KNOWN.set(snapshot, accounts);
-  return accounts;
+  return KNOWN.getOrInsertComputed(snapshot, () => new VersionAccounts(snapshot));
 }
 
 /** Versions are identified by their full or short digests. Each part is computed on first use. */
@@ -53,9 +51,16 @@ export class VersionAccounts {
 
   /** Returns one entry for each rollout that has had the version. */
   fatesOf(bundle: string, digest: string): readonly Fate[] {
-    const fates = this.#fates.get(bundle) ?? fatesByDigest(historyOf(this.runsOf(bundle)));
-    this.#fates.set(bundle, fates);
-    return fates.get(shortenDigest(digest)) ?? [];
+    return this.#fatesByDigest(bundle).get(shortenDigest(digest)) ?? [];
+  }
+
+  /** Returns one entry for each version that the rollout has had. */
+  fatesIn(bundle: string, rollout: string): Fate[] {
+    return [...this.#fatesByDigest(bundle).values()].flat().filter((fate) => fate.rollout === rollout);
+  }
+
+  #fatesByDigest(bundle: string): ReadonlyMap<string, readonly Fate[]> {
+    return this.#fates.getOrInsertComputed(bundle, () => fatesByDigest(historyOf(this.runsOf(bundle))));
   }
 
   /** Returns what became of the run's version in the run's rollout. */
@@ -66,6 +71,12 @@ export class VersionAccounts {
   /** Returns true if the run was reverted, or its version was reverted through a later run. */
   isReverted(run: AnyRun): boolean {
     return run.revert !== undefined || (!keepsVersions(run) && this.fateOf(run)?.state === "reverted");
+  }
+
+  /** Returns what became of the version of a run of site records, if it was reverted since. */
+  revertSince(run: AnyRun): Fate | undefined {
+    const fate = keepsVersions(run) && !isFinal(run) ? this.fateOf(run) : undefined;
+    return fate?.state === "reverted" && (fate.stop?.at ?? 0) >= run.startedAt ? fate : undefined;
   }
 
   /** Maps the short digest of each version that sites report to these sites. */

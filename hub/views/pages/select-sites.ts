@@ -35,15 +35,14 @@ export function selectSites(
   const matching = searchSites(moment, query.find ?? "").filter(
     (site) => matchesFilter(site, filter, moment.snapshot.now) && (area === null || isInside(positionOf(site), area)),
   );
-  const byState = Map.groupBy(matching, ({ state }) => state);
+  const inState = (state: SiteState): readonly FoundSite[] =>
+    matching.filter((site) => matchesFilter(site, { states: [state] }, moment.snapshot.now));
   const chosen = SITE_STATES.find((state) => state === query.is);
+  const counts = LISTED_STATES.map((state) => ({ state, count: inState(state).length }));
   return {
-    states: LISTED_STATES.filter((state) => byState.has(state) || state === chosen).map((state) => ({
-      state,
-      count: byState.get(state)?.length ?? 0,
-    })),
+    states: counts.filter(({ state, count }) => count > 0 || state === chosen),
     // Each key is computed only once, because there are many more comparisons than sites.
-    sites: (chosen === undefined ? matching : (byState.get(chosen) ?? []))
+    sites: (chosen === undefined ? matching : inState(chosen))
       .map((site) => ({ site, key: sortKey(site, query.sort, moment), name: padNumbers(site.name.toLowerCase()) }))
       .toSorted((a, b) => compare(a.key, b.key) || compare(a.name, b.name) || compare(a.site.id, b.site.id))
       .map(({ site }) => site),

@@ -19,7 +19,7 @@ import { FAILURES, isFailure } from "../../rollout/model/site-progress.ts";
 import { unapprovedSites } from "../../rollout/requests/takeover.ts";
 import type { Details } from "../../rollout/status/reason-row.ts";
 import { blamesVersion, describePause, judgeRun, rowOf } from "../../rollout/status/reasons.ts";
-import { describeRevert, describeStop, describeSuccessor, statusSentences } from "../../rollout/status/run-status.ts";
+import { describeRevert, describeSuccessor, statusSentences } from "../../rollout/status/run-status.ts";
 import {
   aboutSites,
   finishSentences,
@@ -161,10 +161,11 @@ function describeRevertInGit(run: Run, { runs }: FleetFacts): Sentence {
 
 /** A run of site records stays the last one, even if the version is reverted afterwards. */
 function describeLaterRevert(run: Run, { accounts }: FleetFacts): Sentence {
-  const fate = keepsVersions(run) && !isFinal(run) ? accounts.fateOf(run) : undefined;
-  if (fate?.run.revert === undefined || fate.run.revert.at < run.startedAt) return null;
+  const fate = accounts.revertSince(run);
+  if (fate === undefined) return null;
   const keeping = accounts.sitesOf(run.target.bundle, run.target.digest).filter(({ id }) => run.sites.has(id));
-  return `Since this run began, ${describeStop(fate.run)}. It now runs at ${sitesOf(keeping.length, run.sites.size)}`;
+  const stop = `${targetName(run.target)} was reverted ${stopText(fateView(fate))}`;
+  return `Since this run began, ${stop}. It now runs at ${sitesOf(keeping.length, run.sites.size)}`;
 }
 
 function rollbackProgress({ sites }: Run): Sentence {

@@ -124,7 +124,10 @@ function headOf(
   run: AnyRun,
   { accounts }: FleetFacts,
 ): RevertFacts &
-  Pick<RunView, "id" | "version" | "digest" | "values" | "startedAt" | "phase" | "since" | "wasReverted"> {
+  Pick<
+    RunView,
+    "id" | "version" | "digest" | "values" | "startedAt" | "phase" | "since" | "wasReverted" | "versionWasReverted"
+  > {
   return {
     id: run.id,
     ...revertFactsOf(run),
@@ -135,6 +138,7 @@ function headOf(
     phase: run.phase.kind,
     since: formatTimestamp(phaseSince(run)),
     ...(run.phase.kind === "superseded" && accounts.isReverted(run) && { wasReverted: true }),
+    ...(accounts.revertSince(run) && { versionWasReverted: true }),
   };
 }
 

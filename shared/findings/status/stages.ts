@@ -56,15 +56,14 @@ function stageOf(file: RolloutView, run: RunView | undefined, now: number): Stag
   };
 }
 
-function stateOf(run: RunView, { warnings = [], stable }: RolloutView): StageState {
+function stateOf(run: RunView, { warnings = [] }: RolloutView): StageState {
   const { phase } = run;
   if (hasFailed(run)) return "failed";
   if (decisiveReason(run, "approval", "takeovers")) return "approval";
   if (decisiveReason(run, "after", "queued") || phase === "planned") return "waiting";
   if (run.heldBy?.[0]?.effect === "doubts") return "waiting";
   const isStopped = warnings.some(({ code }) => code === "stable-stopped" || code === "catch-up-paused");
-  // The version was stable when this run of site records began, and has been reverted since.
-  if (phase === "completed" && run.recordsOnly && stable && stable.version !== run.version) return "reverted";
+  if (phase === "completed" && run.versionWasReverted) return "reverted";
   if (phase === "completed") return isStopped ? "stopped" : "done";
   return phase === "preparing" ? "rolling" : phase === "superseded" ? "aborted" : phase;
 }

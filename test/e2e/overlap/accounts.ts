@@ -1,28 +1,64 @@
 /** Holds what the API, the commands and the pages say about each version against the clusters. */
 import { expect } from "vitest";
 import type { BundleDetails } from "../../../shared/api/bundle.ts";
+import type { SiteView } from "../../../shared/api/fleet.ts";
 import type { SiteTable } from "../../../shared/api/pages.ts";
 import { waitFor } from "../../support/wait.ts";
 import type { Shops } from "./shops.ts";
 
-async function read<T>({ stage }: Shops, path: string): Promise<T> {
-  return (await (await fetch(stage.hub.url + path)).json()) as T;
+/** Without a token, a visitor sees the whole fleet. */
+async function read<T>({ stage }: Shops, path: string, token?: string): Promise<T> {
+  const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+  return (await (await fetch(stage.hub.url + path, { headers })).json()) as T;
 }
 
-/** Each version is listed with exactly the sites whose clusters hold it. */
+/** Each version and each merge is listed with exactly the sites whose clusters hold it. */
 export async function expectTrueSites(shops: Shops): Promise<void> {
+  const { sites } = shops.stage;
   await waitFor(async () => {
-    const { sites } = shops.stage;
-    const tills = await Promise.all(sites.map((site) => shops.till("pos", site)));
-    const { versions } = await read<BundleDetails>(shops, "/api/v1/bundles/pos");
-    for (const { version, sites: listed } of versions) {
-      const truth = sites.filter((_, index) => tills[index]?.version === version).map(({ id }) => id);
-      const page = await read<SiteTable>(shops, `/api/ui/sites?sort=site&find=pos@${version}`);
-      expect([version, listed.first, page.rows.map(({ id }) => id)]).toEqual([version, truth, truth]);
-    }
-    const stable = versions.filter(({ rollouts = [] }) => rollouts.some(({ state }) => state === "stable"));
+    const tills = await Promise.all(sites.map(async (site) => ({ id: site.id, ...(await shops.till("pos", site)) })));
+    const ofAll = await expectViewOf(shops, tills);
+    const ofRole = await expectViewOf(shops, tills.slice(1), shops.viewerOfShops);
+    expect([ofAll.isPartial, ofRole.isPartial]).toEqual([undefined, true]);
+    expect(fatesOf(ofRole), "a limited role is told the same fates").toEqual(fatesOf(ofAll));
+    const stable = fatesOf(ofAll).filter((fate) => fate.endsWith(" stable"));
     expect(stable.length, "a rollout has at most one stable version").toBeLessThanOrEqual(1);
+    for (const [version, truth] of Map.groupBy(tills, (till) => till.version)) {
+      const listed = JSON.parse(await shops.operator.must(`skerry site ls pos@${version} -o json`)) as SiteView[];
+      expect([version, idsOf(listed)]).toEqual([version, idsOf(truth)]);
+    }
   });
+}
+
+/** `tills` are those of the sites that the person may see. */
+async function expectViewOf(
+  shops: Shops,
+  tills: readonly { id: string; version: string }[],
+  token?: string,
+): Promise<BundleDetails> {
+  const details = await read<BundleDetails>(shops, "/api/v1/bundles/pos", token);
+  const found = async (search: string): Promise<string[]> =>
+    idsOf((await read<SiteTable>(shops, `/api/ui/sites?find=${search}`, token)).rows);
+  for (const { version, sites, published } of details.versions) {
+    const truth = idsOf(tills.filter((till) => till.version === version));
+    expect([version, sites.first, await found(`pos@${version}`)]).toEqual([version, truth, truth]);
+    // Each version is built on the one before it, so all later versions have its commit too.
+    const reached = idsOf(tills.filter((till) => numberOf(till.version) >= numberOf(version ?? "")));
+    expect([version, await found(`commit:${published?.source.commit}`)]).toEqual([version, reached]);
+  }
+  return details;
+}
+
+function idsOf(sites: readonly { id: string }[]): string[] {
+  return sites.map(({ id }) => id).toSorted();
+}
+
+function fatesOf({ versions }: BundleDetails): string[] {
+  return versions.flatMap(({ version, rollouts = [] }) => rollouts.map(({ state }) => `${version} ${state}`));
+}
+
+export function numberOf(version: string): number {
+  return Number(version.split(".")[2]);
 }
 
 /** The API and `bundle ls` call exactly those versions after `to` reverted that a revert has named. */

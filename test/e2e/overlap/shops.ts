@@ -10,6 +10,7 @@ import { labClusters } from "../../lab/demo/clusters.ts";
 import { DELEGATION } from "../../lab/demo/fleet.ts";
 import { type Operator, seatOperator } from "../../lab/demo/operator.ts";
 import { type Site, type Stage, setStage } from "../../lab/demo/stage.ts";
+import { createToken } from "../../lab/demo/token.ts";
 import type { Undo } from "../../lab/demo/undo.ts";
 import { waitUntil } from "../../support/wait.ts";
 
@@ -24,9 +25,12 @@ export class Shops {
   readonly stage: Stage;
   readonly operator: Operator;
   readonly absent = new Set<Site>();
+  /** This token shows all sites but the lab. */
+  readonly viewerOfShops: string;
 
   private constructor(stage: Stage, operator: Operator) {
     [this.stage, this.operator] = [stage, operator];
+    this.viewerOfShops = createToken(stage.hub, "vera", "viewer", "--sites", "ring!=lab");
   }
 
   /** The first site is the lab. */

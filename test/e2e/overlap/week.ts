@@ -9,7 +9,7 @@ import type { BundleRevertView } from "../../../shared/api/bundle-revert.ts";
 import type { Site } from "../../lab/demo/stage.ts";
 import { Random } from "../../sim/random.ts";
 import { waitFor } from "../../support/wait.ts";
-import { expectReverted, expectTrueSites } from "./accounts.ts";
+import { expectReverted, expectTrueSites, numberOf } from "./accounts.ts";
 import type { Shops, Till } from "./shops.ts";
 
 const ACTIONS_PER_WEEK = 14;
@@ -202,8 +202,4 @@ export class Week {
     const promised = this.#promises.get(site);
     if (promised !== undefined) await waitFor(async () => promised(await this.#shops.till("pos", site)));
   }
-}
-
-function numberOf(version: string): number {
-  return Number(version.split(".")[2]);
 }

@@ -121,3 +121,13 @@
     - rule: A role without limits widens that revert
       when: south completes v2, skerry revert as customer, skerry revert
       expect: { reverted runs: north-2 south-2, b gets: v1 }
+
+- given: a opens, b opens, north completes v1, north completes v2, a has a new secret, start north --records-only,
+    sites follow, north names v3 soaking, abort north
+  rules:
+    - rule: The revert of an earlier run leaves a site the value that a later run has brought
+      when: revert north-2, sites follow
+      expect: { a runs: v1#2 }
+    - rule: So does a further revert of the aborted version
+      when: revert north-2, sites follow, skerry revert, sites follow
+      expect: { a runs: v1#2 }

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import { deliveryOf } from "../../../hub/views/bundles/delivery.ts";
+import { recentDelivery } from "../../../hub/views/bundles/bundle-details.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;
@@ -18,7 +18,7 @@ test("the hub remembers how each run went, also when newer runs have superseded 
   await lab.pass(30);
   const runs = [lab.run("pos-1").run, lab.run("pos-2").run];
   expect(runs.map(({ phase }) => phase.kind)).toEqual(["superseded", "reverted"]);
-  const delivery = deliveryOf(runs, 0);
+  const delivery = recentDelivery("pos", lab.hub.read());
   expect(delivery).toMatchObject({ deployments: 2, failureRatio: 1 / 2 });
   expect(delivery.leadTimeMs).toBeGreaterThan(60_000);
   expect(delivery.restoreTimeMs).toBeLessThan(30_000);

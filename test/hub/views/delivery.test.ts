@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Milestones, Phase } from "../../../hub/rollout/model/run.ts";
 import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
-import { deliveryOf } from "../../../hub/views/bundles/delivery.ts";
+import { type Delivery, deliveryOf as deliveryWithReverts } from "../../../hub/views/bundles/delivery.ts";
 
 const HOUR = 3_600_000;
 
@@ -17,6 +17,10 @@ function run(startedAt: number, milestones?: Milestones, more: { rollout?: strin
     phase: more.phase ?? ({ kind: "superseded", by: "pos-9", at: 0 } as const),
     ...(milestones && { milestones: Object.fromEntries(inMs) as Milestones }),
   };
+}
+
+function deliveryOf(runs: Parameters<typeof deliveryWithReverts>[0], since: number): Delivery {
+  return deliveryWithReverts(runs, since, () => false);
 }
 
 test("no runs: nothing is claimed", () => {

@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { unsentRevertedStatuses } from "../../../hub/commit-status/reverted-status.ts";
+import type { CommitStatus } from "../../../hub/store/store.ts";
 import { bundleDetails } from "../../../hub/views/bundles/bundle-details.ts";
 import { versionBefore } from "../../../hub/views/bundles/version-changes.ts";
 import { runViews } from "../../../hub/views/fleet/fleet-view.ts";
@@ -57,6 +59,7 @@ test("a revert marks each version that it passes, also in the runs of these vers
   expect(accounts(lab.hub)).toEqual(expected);
   const chart = bundleDetails("pos", lab.hub.read(), new Map())?.history.versions;
   expect(chart?.map(({ hasFailed }) => hasFailed)).toEqual([undefined, true, true]);
+  expect(bundleDetails("pos", lab.hub.read(), new Map())?.delivery.changeFailureRatio).toBe(2 / 3);
   expect(lab.view("pos-2")).toMatchObject({
     wasReverted: true,
     words: expect.stringContaining("Later, 1.1.0 was reverted by ada: wrong prices"),
@@ -67,6 +70,27 @@ test("a revert marks each version that it passes, also in the runs of these vers
   expect(revertHeadline({ ...lab.hub.previewRevert({ bundle: "pos" }), git: null })).toBe(
     "This reverts pos 1.3.0 to 1.0.0 in rollout pos.",
   );
+});
+
+test("the commit of a version that a revert passes does not stay green, until the version returns", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0");
+  await lab.release("1.2.0");
+  const sent = new Map<string, CommitStatus>();
+  const send = (): unknown[] => {
+    const statuses = unsentRevertedStatuses(lab.hub.read(), sent);
+    for (const status of statuses) sent.set(status.rollout, status);
+    return statuses;
+  };
+  const passed = { rollout: "pos/reverted", commit: lab.run("pos-2").run.commit, merges: [] };
+  expect(send()).toEqual([]);
+  await revertTo(lab, "1.0.0");
+  expect(send()).toEqual([{ ...passed, state: "failure", words: "Reverted by ada: wrong prices" }]);
+  expect(send()).toEqual([]);
+  await lab.release("1.1.0");
+  await lab.ask("start", lab.hub.read().runs.at(-1)?.run.id ?? "");
+  expect(accounts(lab.hub)).toContain("1.1.0 stable 4");
+  expect(send()).toContainEqual(expect.objectContaining({ ...passed, state: "success" }));
 });
 
 test("sites that a person has rolled back have not failed, also after the next release", async () => {
@@ -98,6 +122,7 @@ test("after a run of site records, a revert is shown under its version, and the 
   expect(accounts(lab.hub)[0]).toBe("1.1.0 stable 4");
   await revertTo(lab, "1.0.0");
   expect(accounts(lab.hub)).toEqual(["1.1.0 reverted by ada 0", "1.0.0 stable 4"]);
+  expect(lab.view("pos-3")?.versionWasReverted).toBe(true);
   const { run } = rolloutPage(momentOf(lab), { name: "pos" });
   expect([run?.run.id, run?.headline?.text]).toEqual(["pos-2", "1.1.0 was reverted, and now runs at 0 of 4 sites."]);
 });

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { unsentStatuses } from "../../../hub/commit-status/commit-status.ts";
 import type { CommitStatus } from "../../../hub/store/store.ts";
+import { bundleDetails } from "../../../hub/views/bundles/bundle-details.ts";
 import { rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
 import type { CourseView } from "../../../shared/api/promotion.ts";
 import { formatWaitingFile } from "../../../shared/promotion/waiting-file.ts";
@@ -35,6 +36,8 @@ test("the merge's status names the version that waits, and ends when it has star
   expect(status).toMatch(/^pending: 1\.2\.0 waits.*1\.1\.0 goes on.*skerry revert.*rollouts\/pos\.yaml/);
   expect(status.replace("pending: ", "").length).toBeLessThanOrEqual(140);
   expect(send(lab, sent)).toEqual([]);
+  const fates = bundleDetails("pos", lab.hub.read(), new Map())?.versions.find(({ version }) => version === "1.2.0");
+  expect(fates?.rollouts).toEqual([{ rollout: "pos", state: "waiting" }]);
 
   await lab.ask("pause", "pos-2");
   expect(send(lab, sent)).toEqual([expect.stringMatching(/^failure: 1\.2\.0 does not start by itself/)]);

@@ -63,6 +63,8 @@ export interface StageOptions {
   hubPrograms?: string;
   /** More lines of `hub.yaml`. */
   hubConfig?: readonly string[];
+  /** The key `login` of `hub.yaml`. By default, a visitor sees the fleet with one click. */
+  login?: object;
   /** File with the hub's shared token. */
   hubTokenFile?: string;
   clusters: readonly Cluster[];
@@ -78,7 +80,7 @@ export interface StageOptions {
 /** Starts the hub and all sites, and publishes the site records. */
 export async function setStage(options: StageOptions): Promise<Stage> {
   const { programs = DIST, agentPrograms = programs, hubPrograms = programs, clusters, rollout, say, undo } = options;
-  const { hubConfig = [], hubTokenFile } = options;
+  const { hubConfig = [], hubTokenFile, login = { required: false } } = options;
   const dir = mkdtempSync(join(tmpdir(), "skerry-demo-"));
   undo.add(() => rmSync(dir, { recursive: true, force: true }));
   const served = join(dir, "served");
@@ -106,7 +108,7 @@ export async function setStage(options: StageOptions): Promise<Stage> {
   say(`fleet repository with a signed root: ${gitUrl}`);
   const hub = makeHub({
     programs: hubPrograms,
-    more: hubConfig,
+    more: [`login: ${JSON.stringify(login)}`, ...hubConfig],
     tokenFile: hubTokenFile,
     dir,
     gitUrl,
@@ -160,8 +162,6 @@ function makeHub(options: {
       `assignKey: ${join(fleet.keys, "assign")}`,
       `mqtt: { host: 127.0.0.1, port: ${mqttPort} }`,
       `http: { host: 127.0.0.1, port: ${httpPort}${tokenFile === undefined ? "" : `, tokenFile: ${tokenFile}`} }`,
-      // A visitor sees the fleet with one click.
-      "login: { required: false }",
       ...more,
       "",
     ].join("\n"),

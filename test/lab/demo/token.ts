@@ -7,8 +7,9 @@ export function createToken(
   { programs, configFile }: Pick<Hub, "programs" | "configFile">,
   name: string,
   roles: string,
+  ...limits: string[]
 ): string {
-  const args = ["token", "create", "--config", configFile, "--name", name, "--role", roles];
+  const args = ["token", "create", "--config", configFile, "--name", name, "--role", roles, ...limits];
   const program = join(programs, "skerry-hub.js");
   return execFileSync(process.execPath, [program, ...args], { encoding: "utf8", stdio: "pipe" }).trim();
 }

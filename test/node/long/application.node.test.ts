@@ -15,7 +15,7 @@ const [BACKUP_PORT, CHART_PORT] = [21600, 21601];
 const HELM = await prebuilt("kubernetes-helm");
 const PAGE = readFileSync(join(CHECKOUT, "docs/start/application.md"), "utf8")
   .replaceAll("https://backup.example.com", `http://backup.wan.test:${BACKUP_PORT}`)
-  .replace("https://groundhog2k.github.io/helm-charts", `http://charts.wan.test:${CHART_PORT}`)
+  .replace("https://groundhog2k.github.io/helm-charts", `https://charts.wan.test:${CHART_PORT}`)
   .replaceAll(/image: (?:restic\/)?(?=\w)/g, `image: ${REGISTRY}/`)
   .replace("image: {", `image: { registry: "${REGISTRY}",`);
 const SECTIONS = sectionsOf(PAGE);
@@ -23,7 +23,7 @@ const SECTIONS = sectionsOf(PAGE);
 const shop = useShop({ fleet: false });
 const { node, registry } = shop;
 
-const type = (commands = ""): Promise<string> => typeCommands(shop, `cd shops; PATH=$PATH:${HELM}\n${commands}`);
+const type = (commands = ""): Promise<string> => typeCommands(shop, `cd shops\n${commands}`);
 const inTill = (script: string): Promise<string> =>
   node.kubectl("-n", "till", "exec", "deployment/till", "--", "sh", "-c", script);
 const salesWith = (password: string): Promise<string> =>
@@ -37,10 +37,11 @@ async function startServers(): Promise<void> {
     mkdir charts backups
     ${HELM}/helm package ${import.meta.dirname}/postgres-chart --destination charts
     ${HELM}/helm repo index charts
-    setsid rclone serve http --addr :${CHART_PORT} charts >>log/charts.log 2>&1 &
+    setsid rclone serve http --addr :${CHART_PORT} --cert tls.crt --key tls.key charts >>log/charts.log 2>&1 &
     setsid rclone serve restic --addr :${BACKUP_PORT} backups >>log/rclone.log 2>&1 &`;
   await node.inWan("sh", "-ec", script);
-  installPrograms(shop, { restic: `wan ${RESTIC}` });
+  const restic = `wan env RESTIC_PASSWORD="$RESTIC_PASSWORD" ${RESTIC}`;
+  installPrograms(shop, { more: { restic }, path: `${HELM}:${process.env["PATH"]}` });
   const commands = [...FIRST_SHOP].flatMap(([title, text]) => (title === INSTALL ? [] : text)).join("");
   const [untilAccepted = ""] = commands.split(/(?<=^skerry site accept .*$)/m);
   await typeCommands(shop, untilAccepted, await shop.fleet.serveRepository("shops.git"));

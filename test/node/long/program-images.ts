@@ -8,7 +8,7 @@ import { putFile } from "../registry.ts";
 
 export const RESTIC: string = join(await prebuilt("restic"), "restic");
 
-/** Like the official image, this reads the password only for an empty volume, and trusts its socket. */
+/** Like the official image, this reads the password only for an empty volume. */
 export const START_POSTGRES = `set -e
 mkdir -p /var/run/postgresql
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
@@ -42,7 +42,8 @@ export function addPostgres(root: string): void {
   putFile(join(root, "etc/passwd"), "root:x:0:0::/:/bin/sh\npostgres:x:999:999::/:/bin/sh\n");
 }
 
+/** An image has no `ld.so.cache`, so the libraries go where the loader looks by itself. */
 function addLibraries(root: string, executable: string): void {
   for (const [library] of execFileSync("ldd", [executable], { encoding: "utf8" }).matchAll(/\/\S+/g))
-    cpSync(realpathSync(library), join(root, library));
+    cpSync(realpathSync(library), join(root, library.includes("ld-linux") ? library : `lib/${basename(library)}`));
 }
