@@ -24,6 +24,7 @@ broker:
 fleet:
   - apply-message.ts
   - blocked.ts
+  - bundle-health.ts
   - chances.ts
   - clones.ts
   - commits.ts
@@ -36,7 +37,6 @@ fleet:
   - healthy-time.ts
   - import-report.ts
   - lost-decisions.ts
-  - outages.ts
   - pause-entry.ts
   - reconnects.ts
   - requests.ts
@@ -44,7 +44,6 @@ fleet:
   - site.ts
   - trouble-record.ts
   - trouble-times.ts
-  - unhealthy-since.ts
   - used-passwords.ts
   - values-since.ts
   - wrong-clock.ts

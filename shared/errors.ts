@@ -55,7 +55,8 @@ export type ErrorCode = RefusalCode | FailureCode;
 export const ERROR_CODES = [...REFUSAL_CODES, ...FAILURE_CODES] as const;
 
 /** Tells apart errors of one code that the program treats differently. People never see it. */
-export type ErrorSubcode = "access-denied" | "stalled" | "no-tls" | "untrusted" | "unknown-key";
+export type ErrorSubcode =
+  "access-denied" | "stalled" | "no-tls" | "untrusted" | "unknown-key" | "no-object" | "quotes-input";
 
 export interface ErrorDetails {
   /** The location of the problem, such as `rollouts/pos.yaml:7` or `bundle.json /scope/0/sites`. */

@@ -148,7 +148,7 @@ function blockedVersionOf({ bundle, desired, decision }: BundleDecision, bundles
   const block = blockOf(decision);
   if (block === null) return null;
   const { digest } = desired;
-  const { reason, until } = block;
+  const { reason, until, isOfOwner } = block;
   const state = bundles.find(({ bundleState }) => bundleState.bundle === bundle)?.bundleState;
   const failure = reason === "failed-before" ? state?.failed.find((each) => isSameRevision(each, desired)) : undefined;
   const code = failure?.code ?? block.code;
@@ -160,6 +160,7 @@ function blockedVersionOf({ bundle, desired, decision }: BundleDecision, bundles
     ...(code !== null && { code }),
     ...(message !== "" && { message: cutWaitingText(message) }),
     ...(until !== null && { until: formatTimestamp(until) }),
+    ...(isOfOwner && { isOfOwner }),
   };
   return { entry, failure, refusal: code !== null && FINAL_REASONS.has(reason) ? { bundle, digest, code } : null };
 }

@@ -101,7 +101,10 @@ function bundleStatus(
     wanted: assigned === undefined || assigned.digest === state?.running.digest ? null : assigned.version,
     ...(newer !== undefined && { newer }),
     waitingOn: refusal === undefined ? (waitingOn ?? null) : `it was refused (${refusal.code}): ${refusal.words}`,
-    ...(block !== undefined && refusal === undefined && { blocked: { reason: block.reason, message: block.message } }),
+    ...(block !== undefined &&
+      refusal === undefined && {
+        blocked: { reason: block.reason, message: block.message, isOfOwner: block.isOfOwner },
+      }),
     ...(images !== undefined && { images: { state: images.state, message: images.message } }),
     ...(crashes !== undefined && { crashes }),
     ...(reported?.scaled !== undefined && { scaled: reported.scaled }),

@@ -19,12 +19,13 @@ export interface Blocked {
   code: RefusalCode | null;
   /** If time alone ends the block, this is the wall-clock time in ms at which it ends. */
   until: number | null;
+  isOfOwner?: true;
 }
 
 export function blocked(
   reason: StayReason,
   message = "",
-  more: { code?: RefusalCode | null; until?: number | null } = {},
+  more: { code?: RefusalCode | null; until?: number | null; isOfOwner?: true } = {},
 ): Blocked {
   return { do: "stay", reason, message, code: CODES[reason] ?? null, until: null, ...more };
 }

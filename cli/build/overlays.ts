@@ -53,7 +53,7 @@ async function readPatches(bundle: BundleFolder, patch: string, where: string): 
 }
 
 function explainPatchError(error: AppError): AppError {
-  if (error.code !== "malformed" || !error.message.includes("object")) return error;
+  if (error.subcode !== "no-object") return error;
   return withDetails(error, {
     message: `${error.message}; a patch must name the object that it changes`,
     fix: "write apiVersion, kind and metadata, then the changed fields, or `patch:` with a list of JSON patch operations",

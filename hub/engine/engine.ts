@@ -164,11 +164,11 @@ export class Engine implements HubPort, BusEvents {
   }
 
   private async noteMissingSites(): Promise<void> {
-    const { store, clock } = this.options;
+    const { store, clock, trouble } = this.options;
     const disconnects = await store.lastDisconnects();
     for (const { id, site } of this.state.members.values()) {
-      if (site.heardAt <= this.heardBeforeStartAt)
-        this.state.setPresence(missingAtStart(site, disconnects.get(id), clock.now()));
+      const signs = { disconnectedAt: disconnects.get(id), connectedUntil: trouble?.connectedUntil(site) };
+      if (site.heardAt <= this.heardBeforeStartAt) this.state.setPresence(missingAtStart(site, signs, clock.now()));
     }
   }
 
@@ -511,7 +511,7 @@ export class Engine implements HubPort, BusEvents {
       const fleetState = {
         ...state.hubFacts(more.meta),
         suspectsClock: this.clockWatch.wrongClock(state.members) !== null,
-        gaps: this.options.gaps?.(),
+        gaps: this.options.trouble?.gaps,
         assignments: state.assignments,
         crashes: state.crashes,
         rootNumber,
@@ -695,7 +695,7 @@ interface EngineOptions {
     Snapshot,
     "connected" | "dependencies" | "upkeep" | "trouble" | "alerts" | "lostHistory" | "isDatabaseGone"
   >;
-  gaps?(): readonly Span[] | undefined;
+  trouble?: { gaps: readonly Span[] | undefined; connectedUntil(site: Site): number } | undefined;
   assignKey: PrivateKey;
   /** Says how long an assignment set is valid. */
   lifetimeMs: number;

@@ -5,11 +5,9 @@ import { rememberCommits } from "./commits.ts";
 import { completeReport, isShortReport } from "./complete-report.ts";
 import { rememberCrashes } from "./earlier-crashes.ts";
 import { rememberHealthyTime } from "./healthy-time.ts";
-import { rememberOutages } from "./outages.ts";
 import { hasNewFailure } from "./requests.ts";
 import type { Refusal, Site } from "./site.ts";
-import { rememberTrouble } from "./trouble-record.ts";
-import { unhealthySince } from "./unhealthy-since.ts";
+import { rememberOutages, rememberTrouble } from "./trouble-record.ts";
 
 /** A report names at most this many refusals. */
 const MAX_REFUSALS = 16;
@@ -41,7 +39,9 @@ function withMessage(site: Site, message: SiteMessage, at: number): Site {
     case "presence":
       if (!message.body.online && site.boot !== null && message.body.boot !== site.boot) return site;
       if (message.body.online) return { ...site, presence: "online" };
-      return site.presence === "offline" ? site : { ...site, presence: "offline", offlineAt: at };
+      return site.presence === "offline"
+        ? site
+        : { ...site, presence: "offline", offlineAt: endOfConnection(site, at) };
     case "hello": {
       const { boot, agent } = message.body;
       return { ...site, boot, agent, heardAt: at, presence: "online", awaitsFirstReport: true };
@@ -62,15 +62,14 @@ function withMessage(site: Site, message: SiteMessage, at: number): Site {
   }
 }
 
+/** A separate broker may tell a new hub of an end that the previous hub knew already. */
+function endOfConnection({ missingSince = Number.POSITIVE_INFINITY, offlineAt }: Site, now: number): number {
+  return missingSince <= now ? (offlineAt ?? now) : now;
+}
+
 function applyReport(site: Site, sent: Report, at: number): Site {
   const body = completeReport(sent, site, at);
-  const since = unhealthySince(body, site.report, at);
-  const report = {
-    body,
-    at,
-    ...(isShortReport(sent, site) && { isShort: true as const }),
-    ...(since && { unhealthySince: since }),
-  };
+  const report = { body, at, ...(isShortReport(sent, site) && { isShort: true as const }) };
   const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
   const withHealth = rememberHealthyTime(rememberOutages(site, body, at), body);
   const withHistory = rememberCrashes(rememberCommits(withHealth, body), body, at);

@@ -2,6 +2,7 @@
  * One function measures the downtime of sites with a version, of sites without it, and of earlier
  * days.
  */
+import { timeInGaps } from "./gaps.ts";
 import type { Site, Span } from "./site.ts";
 
 const MINUTE_MS = 60_000;
@@ -97,7 +98,7 @@ export function addUp(spans: readonly Span[], period: Period, daysEarlier = 0): 
     if (!isWithin(span, period, shift)) continue;
     const [since, ms] = span;
     const end = Math.min(since + ms, period.until - shift);
-    sum += period.unit === "breaks" ? 1 : end - since - overlap(period.gaps, since, end);
+    sum += period.unit === "breaks" ? 1 : end - since - timeInGaps(period.gaps, since, end);
   }
   return sum;
 }
@@ -132,13 +133,9 @@ function wasWatched(period: Period, daysEarlier: number): boolean {
   const { until, gaps } = period;
   const start = startOf(period);
   const shift = daysEarlier * DAY_MS;
-  return 2 * overlap(gaps, start - shift, until - shift) <= until - start;
+  return 2 * timeInGaps(gaps, start - shift, until - shift) <= until - start;
 }
 
 function startOf({ from, until, windowMs }: Period): number {
   return Math.max(from, until - windowMs);
-}
-
-function overlap(gaps: readonly Span[], from: number, until: number): number {
-  return gaps.reduce((sum, [since, ms]) => sum + Math.max(0, Math.min(until, since + ms) - Math.max(from, since)), 0);
 }

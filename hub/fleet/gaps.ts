@@ -13,12 +13,30 @@ export function withGap(gaps: readonly Span[] = [], since: number, now: number):
   return [...recent.filter(([other]) => other < start), [start, now - start] as const].slice(-MAX_GAPS);
 }
 
+/** Returns how much of this time the hub could not hear its sites. */
+export function timeInGaps(gaps: readonly Span[], from: number, until: number): number {
+  return gaps.reduce((sum, [since, ms]) => sum + Math.max(0, Math.min(until, since + ms) - Math.max(from, since)), 0);
+}
+
+/** No site can connect during a gap, so a silence counts as if it had begun that much later. */
+export function countedFrom(since: number, { gaps = [] }: { gaps?: readonly Span[] }, now: number): number {
+  return Math.min(now, since + timeInGaps(gaps, since, now));
+}
+
+interface LastSigns {
+  /** This is from the log of the site's connections. */
+  disconnectedAt?: number | undefined;
+  /** The previous hub knew of a connection until this time. */
+  connectedUntil?: number | undefined;
+}
+
 /**
  * Returns a site as a hub knows it at its start. A change of presence is not stored with the site,
- * so each site is missing until it is heard. `disconnectedAt` is from the log of its connections.
+ * so each site is missing until it is heard.
  */
-export function missingAtStart(site: Site, disconnectedAt: number | undefined, now: number): Site {
-  if (site.presence !== "online" || site.missingSince !== undefined) return site;
-  const hasLeft = disconnectedAt !== undefined && disconnectedAt >= site.heardAt;
-  return { ...site, missingSince: hasLeft ? Math.min(now, disconnectedAt) : now + RECONNECT_MS };
+export function missingAtStart(site: Site, { disconnectedAt = -1, connectedUntil = 0 }: LastSigns, now: number): Site {
+  if (site.presence !== "online") return site;
+  const hasLeft = disconnectedAt >= site.heardAt;
+  const offlineAt = Math.min(now, hasLeft ? disconnectedAt : connectedUntil);
+  return { ...site, offlineAt, missingSince: site.missingSince ?? (hasLeft ? offlineAt : now + RECONNECT_MS) };
 }

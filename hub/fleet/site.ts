@@ -14,7 +14,7 @@ export interface Site {
   /** Says when the last signed message arrived, or is 0 before the first message. */
   heardAt: number;
   presence: "online" | "offline" | "unknown";
-  /** Says when the broker last reported that the connection had ended. */
+  /** Says when the last connection ended, or when the hub that had it stopped. */
   offlineAt?: number;
   /**
    * A hub that has started has not heard from the site yet, and counts its silence from this time.
@@ -32,8 +32,6 @@ export interface Site {
     at: number;
     isShort?: true;
     imported?: true;
-    /** Says by bundle when the hub first heard that it is unhealthy. No decision reads it. */
-    unhealthySince?: Readonly<Record<string, number>>;
   } | null;
   /**
    * Lists by bundle what the site committed before its newest report, oldest first. Use `commitsOf`
@@ -49,7 +47,7 @@ export interface Site {
   earlierRecords?: readonly EarlierRecord[] | undefined;
   /** Keeps by bundle the crash counts of earlier versions. Use `earlierCrashesOf` to read them. */
   earlierCrashes?: Readonly<Record<string, readonly StoredCrashCounts[]>>;
-  /** Lists the bundles that were healthy at the site, and have not been healthy since. */
+  /** Lists the bundles that are not healthy. Use `trouble-record.ts` to read them. */
   outages?: readonly Outage[] | undefined;
   /** Keeps the trouble that has ended. Use `troubleOf` to read it with the trouble that lasts. */
   trouble?: TroubleRecord;
@@ -107,6 +105,8 @@ export interface Outage {
   since: number;
   /** Is set while an update or a rollback at the site explains the outage. */
   isOwn?: true;
+  /** Is set if the hub has not seen the bundle healthy at this site. */
+  wasNeverHealthy?: true;
 }
 
 export type TroubleKind = "silence" | "restarts" | `bundle ${string}`;

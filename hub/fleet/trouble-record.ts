@@ -1,9 +1,10 @@
 /**
  * The hub keeps one record of trouble for each site, whatever version the site runs. It is written
  * from reports and connections. Trouble that still lasts is in the site's presence and outages, and
- * moves into the record when it ends.
+ * becomes a span when it ends. The gates, the pages and the alerts all read it here.
  */
-import { isUnderUpdate, stateSince } from "./outages.ts";
+import { isHealthy, isSettled, type Report, type ReportItem } from "../../shared/messages/report.ts";
+import { isUnderUpdate, stateSince } from "./bundle-health.ts";
 import type { Outage, Site, Span, TroubleKind, TroubleRecord } from "./site.ts";
 
 const MINUTE_MS = 60_000;
@@ -27,7 +28,39 @@ export function bundleOfKind(kind: TroubleKind): string | undefined {
 /** Returns when the trouble began that the site has at the moment, if it has any of this kind. */
 export function lastsSince(site: Site, kind: TroubleKind): number | undefined {
   if (kind === "silence") return site.missingSince ?? (site.presence === "offline" ? site.offlineAt : undefined);
-  return site.outages?.find(({ bundle, isOwn }) => !isOwn && kindOfBundle(bundle) === kind)?.since;
+  return site.outages?.find((outage) => isBreak(outage) && kindOfBundle(outage.bundle) === kind)?.since;
+}
+
+/** Only a bundle that stops being healthy by itself says something about the site's versions. */
+export function isBreak({ isOwn, wasNeverHealthy }: Outage): boolean {
+  return !isOwn && !wasNeverHealthy;
+}
+
+/** Says since when a bundle has not been healthy, for whatever reason. */
+export function unhealthySince({ outages }: Site, bundle: string): number | undefined {
+  return outages?.find((outage) => outage.bundle === bundle)?.since;
+}
+
+/** Says when the hub last knew of a connection to a site that is offline. */
+export function offlineSince({ heardAt, offlineAt = 0 }: Site): number {
+  return Math.max(heardAt, offlineAt);
+}
+
+/** Call this before `next` replaces the site's last report. */
+export function rememberOutages(site: Site, next: Report, now: number): Site {
+  const outages = next.items.filter((item) => !isHealthy(item)).map((item) => outageOf(item, site, next, now));
+  if (outages.length > 0) return { ...site, outages };
+  return site.outages === undefined ? site : { ...site, outages: undefined };
+}
+
+function outageOf(item: ReportItem, site: Site, { items }: Report, now: number): Outage {
+  const { bundle, state } = item;
+  const known = site.outages?.find((outage) => outage.bundle === bundle);
+  if (known !== undefined && !known.isOwn) return known;
+  const wasHealthy = site.report?.body.items.some((last) => last.bundle === bundle && isHealthy(last));
+  const wasNeverHealthy = known === undefined ? !wasHealthy : known.wasNeverHealthy;
+  const isOwn = (!isSettled(item) && state !== "stuck") || items.some(isUnderUpdate);
+  return { bundle, since: now, ...(isOwn && { isOwn }), ...(wasNeverHealthy && { wasNeverHealthy }) };
 }
 
 /** Lists the site's trouble of one kind, oldest first. A span that still lasts has no end. */
@@ -45,7 +78,7 @@ export function rememberTrouble(site: Site, before: Site, now: number): Site {
   if (site.report === before.report) return heard;
   const watched = heard.trouble === undefined ? { ...heard, trouble: { since: now, ended: {} } } : heard;
   return (before.outages ?? [])
-    .filter(({ bundle, isOwn }) => !isOwn && lastsSince(site, kindOfBundle(bundle)) === undefined)
+    .filter((outage) => isBreak(outage) && lastsSince(site, kindOfBundle(outage.bundle)) === undefined)
     .filter((outage) => !isPartOfRestart(outage, watched, now))
     .reduce(
       (result, { bundle, since }) => withSpan(result, kindOfBundle(bundle), since, now),

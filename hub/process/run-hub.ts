@@ -172,7 +172,7 @@ export async function runHub(
       writer,
       state,
       repository: counters.countPolls({ poll }),
-      gaps: () => trouble.gaps,
+      trouble,
       observe: () => ({
         connected: bus.connections(),
         lostHistory: history.lost(),

@@ -3,16 +3,17 @@ import { formatError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
-import { withGap } from "../fleet/gaps.ts";
-import type { FleetMember, Span } from "../fleet/site.ts";
-import type { Absence, EndedFault, Fault, TroubleLimits, TroubleTimes } from "../fleet/trouble-times.ts";
+import { countedFrom, withGap } from "../fleet/gaps.ts";
+import { lastHeardAt } from "../fleet/lost-decisions.ts";
+import type { FleetMember, Site, Span } from "../fleet/site.ts";
+import type { EndedFault, Fault, TroubleLimits, TroubleTimes } from "../fleet/trouble-times.ts";
 import type { Store, Writer } from "../store/store.ts";
 import { fleetContext } from "../views/findings/detector.ts";
 import { currentFaults, endedFaults, RECENT_MS } from "../views/findings/faults.ts";
 import { companionsOf, incidentsBeganAt } from "../views/findings/incidents.ts";
 import { dueTimes } from "../views/findings/late-runs.ts";
 import { siteFindings } from "../views/findings/site-findings.ts";
-import { nextTimes, timesAtStart } from "../views/findings/trouble-ages.ts";
+import { nextTimes } from "../views/findings/trouble-ages.ts";
 import { HISTORY_MS, usualEndOf } from "../views/findings/usual-silence.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 
@@ -43,8 +44,9 @@ export class TroubleWatch {
   #ended: readonly EndedFault[] = [];
   #unstored: readonly EndedFault[] = [];
   #faults: readonly Fault[] = [];
-  /** These silences have been compared with the earlier ones of their sites. */
-  readonly #compared = new WeakSet<Absence>();
+  /** Has for each site the start of the last silence that was compared with its earlier ones. */
+  readonly #compared = new Map<string, number>();
+  readonly #stoppedAt: number;
   #isStoring = false;
   #cancel = (): void => {};
 
@@ -52,8 +54,11 @@ export class TroubleWatch {
   constructor({ members, ...options }: TroubleWatchOptions) {
     this.#options = options;
     this.#sitesAtStart = members.length;
-    this.#times = timesAtStart(options.stored, members, options.clock.now());
-    this.#stored = options.stored ?? { at: 0, causes: {}, silences: {}, absences: {}, usualEnds: {}, runs: {} };
+    this.#stored = options.stored ?? { at: 0, causes: {}, silences: {}, usualEnds: {}, runs: {} };
+    const now = options.clock.now();
+    this.#stoppedAt = Math.min(now, Math.max(this.#stored.at, lastHeardAt(members.map(({ site }) => site))));
+    const gaps = this.#stoppedAt > 0 && withGap(this.#stored.gaps, this.#stoppedAt, now);
+    this.#times = { ...this.#stored, at: now, ...(gaps && { gaps }) };
     this.#startedAt = this.#times.at;
   }
 
@@ -71,11 +76,24 @@ export class TroubleWatch {
 
   get current(): NonNullable<Snapshot["trouble"]> {
     const { offlineMs, stuckMs } = this.#options;
-    return { ...this.#times, offlineMs, stuckMs, startedAt: this.#startedAt, faults: this.#faults };
+    return {
+      ...this.#times,
+      offlineMs,
+      stuckMs,
+      stoppedAt: this.#stoppedAt,
+      startedAt: this.#startedAt,
+      faults: this.#faults,
+    };
   }
 
   get gaps(): readonly Span[] | undefined {
     return this.#times.gaps;
+  }
+
+  /** Says until when the previous hub knew of a connection to the site. */
+  connectedUntil({ id, heardAt }: Site): number {
+    const since = ownValue(this.#times.silences, id) ?? -1;
+    return since >= heardAt ? since : this.#stoppedAt;
   }
 
   start(): void {
@@ -114,21 +132,20 @@ export class TroubleWatch {
 
   /** Weeks of nights would fill the memory, so each new silence asks the store for its site. */
   async #findUsualEnds(): Promise<void> {
-    const unknown = Object.entries(this.#times.absences ?? {}).filter(
-      ([site, absence]) => !this.#compared.has(absence) && ownValue(this.#times.usualEnds, site) === undefined,
+    const unknown = Object.entries(this.#times.silences).filter(
+      ([site, since]) => this.#compared.get(site) !== since && ownValue(this.#times.usualEnds, site) === undefined,
     );
-    const ends = new Map<Absence, number | undefined>();
-    for (const [site, absence] of unknown) {
-      const [since] = absence;
+    const ends = new Map<string, number | undefined>();
+    for (const [site, since] of unknown) {
       const query = { site, since: since - HISTORY_MS, until: since, withUsual: true, limit: MAX_FAULTS_OF_SITE };
-      ends.set(absence, usualEndOf(await this.#options.store.faults(query), since));
+      ends.set(site, usualEndOf(await this.#options.store.faults(query), since));
     }
     if (ends.size === 0) return;
     // While a slow store answered, some of the sites may have returned.
     const usualEnds = { ...this.#times.usualEnds };
-    for (const [site, absence] of Object.entries(this.#times.absences ?? {})) {
-      const end = ends.get(absence);
-      if (ends.has(absence)) this.#compared.add(absence);
+    for (const [site, since] of unknown.filter(([id, start]) => ownValue(this.#times.silences, id) === start)) {
+      const end = ends.get(site);
+      this.#compared.set(site, since);
       if (end !== undefined) usualEnds[site] = end;
     }
     this.#times = { ...this.#times, usualEnds };
@@ -150,7 +167,7 @@ export class TroubleWatch {
     const [{ at }, faults] = [this.#stored, this.#unstored];
     // Until a silence has reached the limit, the next hub needs to know how long this one has run.
     const starts = [...Object.values(trouble.silences), ...Object.values(trouble.usualEnds ?? {})];
-    const isCounting = starts.some((from) => from <= trouble.at && from + offlineMs > at);
+    const isCounting = starts.some((from) => from <= trouble.at && countedFrom(from, trouble, at) + offlineMs > at);
     if (this.#isStoring || (!isCounting && faults.length === 0 && equalJson({ ...trouble, at }, this.#stored))) return;
     this.#isStoring = true;
     await writer.commit("trouble", { trouble, faults }).finally(() => (this.#isStoring = false));

@@ -93,7 +93,9 @@ export interface Snapshot {
    * `startedAt` is the start of this hub. `faults` has those that are not stored yet, and those of
    * open incidents.
    */
-  trouble?: (TroubleTimes & TroubleLimits & { startedAt?: number; faults?: readonly Fault[] | undefined }) | undefined;
+  trouble?:
+    | (TroubleTimes & TroubleLimits & { stoppedAt?: number; startedAt?: number; faults?: readonly Fault[] | undefined })
+    | undefined;
   upkeep?: Upkeep | undefined;
   /** Lists the open alerts. Only the status needs them, so they are computed on demand. */
   alerts?: (() => readonly OpenAlert[]) | undefined;

@@ -1,9 +1,10 @@
 /** These causes are about the hub, or about the fleet as a whole. */
 
+import { formatDuration } from "../format-duration.ts";
 import { listFirst } from "../list-first.ts";
 import { dependencyText } from "../texts/dependency-text.ts";
 import { pauseText, RESTORED_ADVICE, RESTORED_TITLE, unfinishedTexts } from "../texts/freeze-text.ts";
-import { formatCount, formatDuration } from "../texts/labels.ts";
+import { formatCount } from "../texts/labels.ts";
 import { lostHistoryText } from "../texts/lost-history-text.ts";
 import { atTime, formatTime } from "../texts/time-text.ts";
 import { type FleetText, type Found, fleetRow, type Overview } from "./cause.ts";

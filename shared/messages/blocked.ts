@@ -63,10 +63,12 @@ export const blockedVersion = z.object({
   message: z.optional(z.string().check(z.maxLength(WAITING_MAX_LENGTH))),
   /** When the block ends, if the site only has to wait. */
   until: z.optional(timestamp),
+  /** Is set if the version is `held` because it waits for the owner's approval or window. */
+  isOfOwner: z.optional(z.literal(true)),
 });
 export type BlockedVersion = z.infer<typeof blockedVersion>;
 
-type Explained = Pick<BlockedVersion, "reason" | "message">;
+type Explained = Pick<BlockedVersion, "reason" | "message" | "isOfOwner">;
 
 export function cutWaitingText(text: string): string {
   return shortenMessage(text, WAITING_MAX_LENGTH);
@@ -86,12 +88,9 @@ const INTRODUCTIONS: Partial<Record<BlockReason, string>> = {
   content: "it cannot be rendered for this site",
 };
 
-/** Agents report a wait for the owner's approval or window as `held`, although it is no hold. */
-const OF_OWNER = /^the (?:site's owner has not approved|owner's window|clock is not synchronised)/;
-
 /** Describes a block for people. */
-export function describeBlocked({ reason, message }: Explained): string {
-  if (reason === "held" && message !== undefined && OF_OWNER.test(message)) return message;
+export function describeBlocked({ reason, message, isOfOwner }: Explained): string {
+  if (isOfOwner && message !== undefined) return message;
   return [ownValue(INTRODUCTIONS, reason), message].filter((part) => part !== undefined).join(": ") || reason;
 }
 

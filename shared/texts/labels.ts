@@ -3,6 +3,7 @@ import type { RunSummary } from "../api/rollout.ts";
 import type { Failure, SiteNote } from "../api/run-status.ts";
 import type { SiteObjectList } from "../api/site.ts";
 import { downloadsImages, type SiteOutcome } from "../documents/rollout.ts";
+import { formatDuration } from "../format-duration.ts";
 import type { EventKind } from "../messages/event.ts";
 import { type BundleFlag } from "../messages/report.ts";
 import type { SiteVerb, Verb } from "../run-verbs.ts";
@@ -250,14 +251,6 @@ export function formatMinute(time: string): string {
 
 export function ago(seconds: number): string {
   return seconds < 2 ? "now" : `${formatDuration(seconds)} ago`;
-}
-
-/** Formats a duration in a single unit, rounded down. */
-export function formatDuration(seconds: number): string {
-  if (seconds < 120) return `${Math.floor(seconds)} s`;
-  if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;
-  if (seconds < 172_800) return `${Math.floor(seconds / 3600)} h`;
-  return `${Math.floor(seconds / 86_400)} d`;
 }
 
 /** For example: `1 site` or `3 sites`. */

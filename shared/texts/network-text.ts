@@ -1,7 +1,6 @@
 import type { SiteView } from "../api/fleet.ts";
 import type { NetworkView, SettingsView } from "../api/network.ts";
-import { formatExactDuration } from "../format-duration.ts";
-import { formatDuration } from "./labels.ts";
+import { formatDuration, formatExactDuration } from "../format-duration.ts";
 
 const TRANSPORT: Readonly<Record<NetworkView["transport"], string>> = {
   websocket: "MQTT over WebSocket",

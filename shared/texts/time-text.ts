@@ -1,5 +1,5 @@
-import { formatExactDuration } from "../format-duration.ts";
-import { formatDuration, formatMinute } from "./labels.ts";
+import { formatDuration, formatExactDuration } from "../format-duration.ts";
+import { formatMinute } from "./labels.ts";
 
 /**
  * The hub sends instants as data, because it does not know where a person reads them. The page and

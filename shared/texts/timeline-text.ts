@@ -1,5 +1,5 @@
 import type { TimelineEntry } from "../api/timeline.ts";
-import { formatDuration } from "./labels.ts";
+import { formatDuration } from "../format-duration.ts";
 import { formatTime } from "./time-text.ts";
 
 /** For example: `for 3 h, until 05:10`. It is empty for an entry about a single moment. */

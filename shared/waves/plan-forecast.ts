@@ -90,7 +90,7 @@ function courseSite(
   const mayBeAbsent = isAbsent === true || running?.objects?.healthy !== running?.objects?.total;
   // The first installation of a stable version waits for no window.
   if (running === undefined) return { labels, mayBeAbsent, mayStartAtOnce: isStable };
-  // An older hub names neither the values nor the time, so the soak may be over.
+  // An older export names neither the values nor the time, so the soak may be over.
   const { digest, values = target.values, healthySince } = running;
   if (digest === shortenDigest(target.digest) && values === target.values)
     return { labels, mayBeAbsent, mayStartAtOnce: true, healthySince: healthySince ? Date.parse(healthySince) : 0 };

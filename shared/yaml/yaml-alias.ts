@@ -42,7 +42,8 @@ export class Anchors {
    */
   copy(name: string, aliasDepth: number, where: string): unknown {
     const anchor = this.#anchors.get(name);
-    if (anchor === undefined) throw new AppError("malformed", `the alias *${name} has no anchor &${name}`, { where });
+    if (anchor === undefined)
+      throw new AppError("malformed", `the alias *${name} has no anchor &${name}`, { where, subcode: "quotes-input" });
     if (anchor === null) throw new AppError("malformed", `the anchor &${name} contains its own alias`, { where });
     if (aliasDepth + anchor.depth > YAML_MAX_DEPTH) {
       throw new AppError("too-large", `*${name} nests deeper than ${YAML_MAX_DEPTH} levels`, { where });

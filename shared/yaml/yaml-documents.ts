@@ -79,10 +79,13 @@ function documentsOf(reader: YamlReader): YamlDocument[] {
 }
 
 function yamlError({ reason, mark }: YAMLException, lines: readonly string[], file: string): AppError {
-  if (mark === undefined) return new AppError("malformed", `not YAML: ${reason}`, { where: file });
+  // The parser quotes the names of aliases and tags, which may be parts of a password.
+  const subcode = /\b(?:alias|tag) /.test(reason) ? "quotes-input" : undefined;
+  const notYaml = (where: string): AppError => new AppError("malformed", `not YAML: ${reason}`, { where, subcode });
+  if (mark === undefined) return notYaml(file);
   // The parser treats a no-break space as a letter, and fails only some lines later.
   const index = lines.slice(0, mark.line + 1).findLastIndex((line) => hasNoBreakSpace(line));
-  if (index === -1) return new AppError("malformed", `not YAML: ${reason}`, { where: `${file}:${mark.line + 1}` });
+  if (index === -1) return notYaml(`${file}:${mark.line + 1}`);
   return new AppError("malformed", NO_BREAK_SPACE.message, { where: `${file}:${index + 1}`, fix: NO_BREAK_SPACE.fix });
 }
 

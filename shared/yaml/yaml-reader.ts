@@ -220,7 +220,8 @@ export class YamlReader {
       this.#warn(text, describeValue(value), describeValue(yaml12), offset);
     }
     if (typeof value === "number" && !survivesJson(value, text)) {
-      throw this.#error("malformed", `JSON cannot hold the number \`${text}\` exactly`, offset, QUOTE_FIX);
+      const details = { where: this.#where(offset), fix: QUOTE_FIX, subcode: "quotes-input" } as const;
+      throw new AppError("malformed", `JSON cannot hold the number \`${text}\` exactly`, details);
     }
     return value;
   }

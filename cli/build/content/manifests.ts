@@ -121,8 +121,7 @@ function readWithoutQuotingSecrets(text: string, path: string): ReturnType<typeo
     // A value of a Secret that is not text is an error anyway.
     return { ...yaml, warnings: yaml.warnings.filter((warning) => !isInSecret(warning)) };
   } catch (error) {
-    if (!(error instanceof AppError) || !/\b(?:alias|tag|number) /.test(error.message) || !isInSecret(error))
-      throw error;
+    if (!(error instanceof AppError) || error.subcode !== "quotes-input" || !isInSecret(error)) throw error;
     throw withDetails(error, { message: "YAML does not read this value as text", fix: "put it in quotes" });
   }
 }
@@ -139,6 +138,7 @@ function objectsOf(value: unknown, source: SourceLocation): SourceObject[] {
   if (!isJsonObject(value)) {
     throw new AppError("malformed", `expected a Kubernetes object, not ${typeOf(value)}`, {
       where: where(""),
+      subcode: "no-object",
       fix: "write apiVersion, kind and metadata; separate documents with a line `---`",
     });
   }
@@ -150,7 +150,10 @@ function objectsOf(value: unknown, source: SourceLocation): SourceObject[] {
   return (items ?? []).map((item, index) => {
     const at = (pointer: string) => where(`/items/${index}${pointer}`);
     if (!isJsonObject(item)) {
-      throw new AppError("malformed", `expected a Kubernetes object, not ${typeOf(item)}`, { where: at("") });
+      throw new AppError("malformed", `expected a Kubernetes object, not ${typeOf(item)}`, {
+        where: at(""),
+        subcode: "no-object",
+      });
     }
     if (item["items"] !== undefined) {
       throw new AppError("unsupported", "a list inside a list is not supported", { where: at("") });
@@ -175,7 +178,11 @@ function requireIdentity(value: JsonObject, where: SourceLocation["where"]): voi
   const [pointer, field] = invalid;
   const key = pointer.slice(1).replace("/", ".");
   const refuse = (problem: string, fix: string) => {
-    return new AppError("malformed", `not a Kubernetes object: ${key} ${problem}`, { where: where(pointer), fix });
+    return new AppError("malformed", `not a Kubernetes object: ${key} ${problem}`, {
+      where: where(pointer),
+      fix,
+      subcode: "no-object",
+    });
   };
   if (field !== undefined && field !== null) throw refuse(`must be text, not ${typeOf(field)}`, "put it in quotes");
   const isGenerated = pointer === "/metadata/name" && generateName !== undefined;

@@ -9,7 +9,7 @@ import { listFolder } from "../../../shared/files/list-folder.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { plainJson } from "../../../shared/plain-text.ts";
 import { parseRoot } from "../../../shared/verify/root.ts";
-import { refuseHarms, warnOfHarms } from "../../build/harms.ts";
+import { refuseHarms } from "../../build/harms.ts";
 import type { CliContext } from "../../context.ts";
 import { rootHarms, rootWarnings } from "../../inspect/root-effects.ts";
 import { rootView } from "../../inspect/root-view.ts";
@@ -33,7 +33,11 @@ export function rootCommand(context: CliContext): Command {
     const roots = await readRootChain(context.repo());
     const next = parseRoot({ body: await readBytes(file), signatures: new Map() });
     context.printNotes("rights", await rightsNotes(context.repo(), roots.chain, next.document));
-    warnOfHarms(context, await rootHarms(context, roots, next.document), { names: [] });
+    const harms = await rootHarms(context, roots, next.document);
+    context.printNotes(
+      "warning",
+      harms.flatMap(({ message, fix }) => [message, fix]),
+    );
     context.printNotes("warning", await rootWarnings(context, roots, next));
   };
   command

@@ -179,7 +179,8 @@ function checkWaveOpen({ owner: { run }, progress, skipsGates }: Applicant): Wai
 function checkNotSuspect({ owner: { run }, site, progress, begun, request }: Applicant): Wait | null {
   if (run.suspicion === undefined || openWave(run) === null) return null;
   const hasIt = begun !== undefined || progress.updatedAt !== undefined;
-  const isInTrouble = run.suspicion.isInherited === true || site.member.site.outages !== undefined;
+  const hasBroken = site.member.site.outages?.some(({ wasNeverHealthy }) => !wasNeverHealthy) === true;
+  const isInTrouble = run.suspicion.isInherited === true || hasBroken;
   const needsFix = progress.exposedAt !== undefined && !progress.isSecondTry && isInTrouble;
   return hasIt || needsFix || request !== undefined ? null : { reason: "wave" };
 }

@@ -1,8 +1,8 @@
 /** Measures what the sites of a wave are compared with: the fleet's past, and the other sites. */
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
+import { stateSince } from "../../fleet/bundle-health.ts";
 import { addUp, gatheredDays, HISTORY_DAYS, type Hours, measureDowntime } from "../../fleet/downtime.ts";
-import { stateSince } from "../../fleet/outages.ts";
 import type { Fleet, Site, TroubleKind } from "../../fleet/site.ts";
 import { bundleOfKind, lastsSince, troubleOf } from "../../fleet/trouble-record.ts";
 import { itemOf } from "../facts/evidence.ts";

@@ -1,6 +1,7 @@
 /** The reasons that the comparison gives share these sentences and limits. */
 import type { SiteSample } from "../../../shared/api/run-status.ts";
-import { formatCount, formatDuration } from "../../../shared/texts/labels.ts";
+import { formatDuration } from "../../../shared/format-duration.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import { sitesOf } from "../../../shared/texts/site-health.ts";
 import { allOf, type Compared, type Reason, type Trouble } from "../model/reason.ts";
 import { openWave, type Run } from "../model/run.ts";

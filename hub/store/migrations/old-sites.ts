@@ -1,7 +1,8 @@
 /** This file gives the stored sites what later hubs have come to store about a site. */
 import { BLOCK_CODES, BLOCK_REASONS, type BlockedVersion } from "../../../shared/messages/blocked.ts";
-import { stateSince } from "../../fleet/outages.ts";
-import type { Site, Span } from "../../fleet/site.ts";
+import { stateSince } from "../../fleet/bundle-health.ts";
+import type { Outage, Site, Span } from "../../fleet/site.ts";
+import type { TroubleTimes } from "../../fleet/trouble-times.ts";
 
 const WAITS = new Set(["rushed", "not-before", "requires"]);
 
@@ -38,4 +39,28 @@ export function withRestartsInRecord(site: Site): Site {
   const updatedAt = Math.max(...report.body.items.map(({ bundle }) => stateSince(site, bundle) ?? 0));
   const later = restarts.filter((at) => at > updatedAt).map((at): Span => [at, 0]);
   return later.length < 2 ? site : { ...site, trouble: { since: heardAt, ended: { restarts: later } } };
+}
+
+type SiteWithTimes = Site & { report: { unhealthySince?: Record<string, number> } | null };
+
+/** Hubs before 0.13.0 noted beside each report since when its bundles were unhealthy. */
+export function withAllOutages(site: SiteWithTimes): Site {
+  if (site.report?.unhealthySince === undefined) return site;
+  const { unhealthySince, ...report } = site.report;
+  const { outages = [] } = site;
+  const missing = Object.entries(unhealthySince)
+    .filter(([bundle]) => outages.every((outage) => outage.bundle !== bundle))
+    .map(([bundle, since]): Outage => ({ bundle, since, wasNeverHealthy: true }));
+  return { ...site, report, outages: [...outages, ...missing] };
+}
+
+export type OldTroubleTimes = TroubleTimes & {
+  stoppedAt?: number;
+  absences?: Record<string, readonly [since: number, offlineSince?: number | true]>;
+};
+
+/** Their `silences` left out the time in which no hub ran, and `absences` had the real times. */
+export function withRealSilences({ absences = {}, stoppedAt: _, ...times }: OldTroubleTimes): TroubleTimes {
+  const real = Object.entries(absences).map(([id, [since, noted]]) => [id, typeof noted === "number" ? noted : since]);
+  return { ...times, silences: { ...times.silences, ...Object.fromEntries(real) } };
 }

@@ -6,7 +6,13 @@ import type { SeenRollout } from "../../rollout/model/seen-rollout.ts";
 import type { SiteAssignment } from "../store.ts";
 import { type FlatRun, type RunFacts, runFromFlat } from "./flat-runs.ts";
 import { type OldAlertState, withPresentAlerts } from "./old-alerts.ts";
-import { withBlockCodes, withRestartsInRecord } from "./old-sites.ts";
+import {
+  type OldTroubleTimes,
+  withAllOutages,
+  withBlockCodes,
+  withRealSilences,
+  withRestartsInRecord,
+} from "./old-sites.ts";
 import { missingHints } from "./revert-hints.ts";
 import { parseUnlessDamaged, readBodies, rewriteRows, visitRows, writeRow } from "./rewrite-rows.ts";
 import {
@@ -45,7 +51,9 @@ export function* toPresentModel(): Statements {
   yield* rewriteRows(ASSIGNED, withRollbackKind);
   if (stored.some(hasOnlyEffects)) yield* convertAssignments(stored, meta);
   if (meta.isBefore060) yield* rewriteRows<SeenRollout>(ROLLOUTS, withKeptRefusal);
-  yield* rewriteRows<Site>(SITES, (site) => withRestartsInRecord(withBlockCodes(site)));
+  yield* rewriteRows<Site>(SITES, (site) => withAllOutages(withRestartsInRecord(withBlockCodes(site))));
+  for (const times of yield* readBodies<OldTroubleTimes>("SELECT body FROM trouble"))
+    yield* write("UPDATE trouble SET body = ?", JSON.stringify(withRealSilences(times)));
   for (const alerts of yield* readBodies<OldAlertState>("SELECT body FROM alerts"))
     yield* write("UPDATE alerts SET body = ?", JSON.stringify(withPresentAlerts(alerts)));
 }

@@ -1,7 +1,8 @@
 import type { BundleVersionView } from "../../../shared/api/bundle.ts";
 import type { CrashesView } from "../../../shared/api/crashes.ts";
+import { formatDuration } from "../../../shared/format-duration.ts";
 import { crashCount } from "../../../shared/texts/crash-text.ts";
-import { formatCount, formatDuration } from "../../../shared/texts/labels.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 
 const MAX_VERSIONS = 6;
 /** The scale goes at least this far, so that a few rare crashes do not fill the width. */

@@ -1,6 +1,7 @@
 import { signal } from "@preact/signals";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import { ago, formatDuration } from "../../../shared/texts/labels.ts";
+import { formatDuration } from "../../../shared/format-duration.ts";
+import { ago } from "../../../shared/texts/labels.ts";
 
 /** Follows the hub's clock, because the browser's clock may be wrong. */
 const now = signal(Date.now());

@@ -1,5 +1,5 @@
 import type { SiteDetails } from "../../../shared/api/site.ts";
-import { formatDuration } from "../../../shared/texts/labels.ts";
+import { formatDuration } from "../../../shared/format-duration.ts";
 
 const DAYS = 30;
 const DAY_MS = 86_400_000;

@@ -1,7 +1,8 @@
 import type { SiteDetails } from "../../../shared/api/site.ts";
+import { formatDuration } from "../../../shared/format-duration.ts";
 import { changeDetails, changeText } from "../../../shared/texts/change-text.ts";
 import { codeText } from "../../../shared/texts/code-text.ts";
-import { formatDuration, versionName } from "../../../shared/texts/labels.ts";
+import { versionName } from "../../../shared/texts/labels.ts";
 import { Time, TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Fold } from "../parts/fold.tsx";

@@ -1,4 +1,5 @@
 /** This module finds what the failed sites of a run have in common, and the other sites lack. */
+import { logFisherTail } from "../../fleet/chances.ts";
 
 /** For example: `["kernel", "5.15"]`. */
 export type Trait = readonly [kind: string, value: string];
@@ -32,7 +33,7 @@ export function commonTraits(sites: readonly SiteResult[]): CommonTrait[] {
   const traits = countTraits(sites).filter((trait) => trait.failed + trait.others > 1);
   const ranked = traits
     .filter((trait) => trait.failed > 1 && 2 * trait.failed >= failed)
-    .map((trait) => ({ trait, chance: logChance(trait, failed, sites.length) }))
+    .map((trait) => ({ trait, chance: logFisherTail(trait.failed, failed, trait.others, sites.length - failed) }))
     .toSorted((a, b) => a.chance - b.chance);
   const [best] = ranked;
   if (best === undefined || best.chance > Math.log(FALSE_ALARMS / traits.length)) return [];
@@ -51,27 +52,4 @@ function countTraits(sites: readonly SiteResult[]): CommonTrait[] {
     }
   }
   return [...byKind.values()].flatMap((byValue) => [...byValue.values()]);
-}
-
-/**
- * Returns the probability that at least `trait.failed` of `failed` random sites have the trait. The
- * result is a logarithm, because in a large fleet the probability itself would underflow.
- */
-function logChance(trait: CommonTrait, failed: number, all: number): number {
-  const having = trait.failed + trait.others;
-  if (trait.failed * all <= having * failed) return 0;
-  let [sum, term] = [1, 1];
-  for (let count = trait.failed; count < Math.min(having, failed); count += 1) {
-    term *= ((having - count) * (failed - count)) / ((count + 1) * (all - having - failed + count + 1));
-    sum += term;
-  }
-  const exactly =
-    logChoose(having, trait.failed) + logChoose(all - having, failed - trait.failed) - logChoose(all, failed);
-  return exactly + Math.log(sum);
-}
-
-function logChoose(from: number, count: number): number {
-  let sum = 0;
-  for (let index = 0; index < count; index += 1) sum += Math.log((from - index) / (index + 1));
-  return sum;
 }

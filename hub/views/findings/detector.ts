@@ -4,6 +4,7 @@ import { type Finding, groupKey } from "../../../shared/findings/causes.ts";
 import { crashingVersions } from "../../../shared/findings/fleet-findings.ts";
 import type { Release } from "../../../shared/texts/labels.ts";
 import type { FleetMember } from "../../fleet/site.ts";
+import { isBreak } from "../../fleet/trouble-record.ts";
 import { isFinal, type Run } from "../../rollout/model/run.ts";
 import { findingOf } from "../../rollout/status/reasons.ts";
 import { type KnownVersions, versionsAndRemovals } from "../bundles/known-versions.ts";
@@ -120,7 +121,7 @@ function explanationsOf(snapshot: Snapshot): Map<string, string> {
     for (const { id, site } of snapshot.members) {
       const outage = site.outages?.find(({ bundle }) => bundle === first.bundle);
       const { updatedAt = Number.POSITIVE_INFINITY, exposedAt = updatedAt } = run.sites.get(id) ?? {};
-      if (outage !== undefined && !outage.isOwn && outage.since >= exposedAt)
+      if (outage !== undefined && isBreak(outage) && outage.since >= exposedAt)
         explanations.set(`${outage.bundle} at ${id}`, groupKey({ cause, run: run.id }));
     }
   }

@@ -1,6 +1,7 @@
 /** This file turns the noted times of trouble into faults, and says which of them are stored. */
 
 import { ownValue } from "../../../shared/own-value.ts";
+import { countedFrom } from "../../fleet/gaps.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { EndedFault, Fault, TroubleTimes } from "../../fleet/trouble-times.ts";
 import { causeOfKey, isFault } from "./trouble-ages.ts";
@@ -20,7 +21,7 @@ type SilencesOf = (site: string) => readonly EndedFault[];
 
 /** Returns the faults that last, and those that have ended but may still come back. */
 export function currentFaults(times: TroubleTimes): Fault[] {
-  const silences = Object.entries(times.absences ?? {}).flatMap(([site, [since]]) =>
+  const silences = Object.entries(times.silences).flatMap(([site, since]) =>
     silentMs(times, site, times.at) < MIN_FAULT_MS ? [] : faultsOfSilence(times, { site, since, until: null }),
   );
   return [...silences, ...reportedFaults(times, () => true)];
@@ -37,12 +38,12 @@ export function endedFaults(
   silencesOf: SilencesOf,
 ): EndedFault[] {
   const silences = members.flatMap(({ id, site: { heardAt } }): EndedFault[] => {
-    const absence = ownValue(last.absences, id);
-    if (absence === undefined || absence === ownValue(next.absences, id)) return [];
-    const until = silentMs(last, id, heardAt) > 0 ? Math.min(heardAt, next.at) : next.at;
+    const since = ownValue(last.silences, id);
+    if (since === undefined || since === ownValue(next.silences, id)) return [];
+    const until = heardAt > since ? Math.min(heardAt, next.at) : next.at;
     const minMs = silencesOf(id).length < SHORT_SILENCES ? MIN_FAULT_MS : HOUR_MS;
     const isShort = silentMs(last, id, until) < minMs && ownValue(last.usualEnds, id) === undefined;
-    return isShort ? [] : faultsOfSilence(last, { site: id, since: absence[0], until });
+    return isShort ? [] : faultsOfSilence(last, { site: id, since, until });
   });
   const isOver = (site: string, key: string, since: number) => ownValue(next.causes, site)?.[key]?.[0] !== since;
   return [...silences, ...reportedFaults(last, isOver).filter((fault): fault is EndedFault => fault.until !== null)];
@@ -63,8 +64,8 @@ function faultsOfSilence<Until extends number | null>(
 }
 
 /** The time while no hub ran does not count. */
-function silentMs({ silences }: TroubleTimes, site: string, until: number): number {
-  return until - (ownValue(silences, site) ?? until);
+function silentMs(times: TroubleTimes, site: string, until: number): number {
+  return until - countedFrom(ownValue(times.silences, site) ?? until, times, until);
 }
 
 function reportedFaults(times: TroubleTimes, isWanted: (site: string, key: string, since: number) => boolean): Fault[] {

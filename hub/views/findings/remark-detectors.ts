@@ -9,12 +9,12 @@ import { describeLoss } from "../../../shared/messages/losses.ts";
 import { waitsForUncordon } from "../../fleet/blocked.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import { reconnectSeconds, restartSeconds } from "../../fleet/reconnects.ts";
+import { offlineSince } from "../../fleet/trouble-record.ts";
 import { holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { type LaggingRollout, lagOf } from "../sites/behind.ts";
 import { settingsView } from "../sites/network-settings.ts";
 import { clockError, fullDisks } from "../sites/site-facts.ts";
 import { type Detector, type FleetContext, NOTHING, releaseOf, type SiteFacts } from "./detector.ts";
-import { offlineSince } from "./state-detectors.ts";
 
 export const REMARK_DETECTORS: readonly Detector[] = [
   barred,

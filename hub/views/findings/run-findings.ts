@@ -11,7 +11,7 @@ export function findingOfRun({ run, heldBy }: RunSnapshot, { trouble, now }: Sna
   const isUsual = (site: string): boolean => usualSilence(trouble, site, now)?.isLate === false;
   if (reason.kind === "suspect") {
     // A suspicion from before the night has another cause, and its alert must stay open.
-    const closedAt = (site: string): number => ownValue(trouble.absences, site)?.[0] ?? now;
+    const closedAt = (site: string): number => ownValue(trouble.silences, site) ?? now;
     const isOfNight = reason.sites.first.every(({ site }) => isUsual(site) && closedAt(site) <= reason.since);
     return isOfNight ? "run-quorum" : cause;
   }

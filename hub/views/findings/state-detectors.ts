@@ -8,10 +8,10 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { codeText } from "../../../shared/texts/code-text.ts";
 import { isMoving } from "../../../shared/texts/site-health.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
+import { displacedBy, isUnhealthy } from "../../fleet/bundle-health.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Assigned, FleetMember, Site } from "../../fleet/site.ts";
-import type { TroubleTimes } from "../../fleet/trouble-times.ts";
-import { displacedBy, isUnhealthy } from "../../fleet/unhealthy-since.ts";
+import { offlineSince, unhealthySince } from "../../fleet/trouble-record.ts";
 import { failureOf, holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { siteExplanation } from "../failures/failure-reasons.ts";
 import { withEarlierTrouble } from "../runs/gate-advice.ts";
@@ -176,12 +176,6 @@ function whyNotStarted({ site, assigned }: FleetMember, bundle: string): string 
   return obstacle === null ? undefined : describeBlocked(obstacle);
 }
 
-/** The end of a connection is not stored with its site, so after a restart `trouble` has it. */
-export function offlineSince({ id, heardAt, offlineAt = 0 }: Site, trouble?: TroubleTimes): number {
-  const [since = trouble?.stoppedAt ?? 0, noted] = ownValue(trouble?.absences, id) ?? [];
-  return Math.max(heardAt, offlineAt, typeof noted === "number" ? noted : since);
-}
-
 /** Says when a person wrote the site's newest report to a drive, or is null if the site sent it. */
 export function visitedAt({ report }: Site): string | null {
   if (report?.imported !== true) return null;
@@ -189,11 +183,10 @@ export function visitedAt({ report }: Site): string | null {
   return formatTimestamp(report.body.synced ? Math.min(Date.parse(report.body.at), report.at) : report.at);
 }
 
-function silence({ member: { site }, connection, isStale, context }: SiteFacts): readonly Finding[] {
+function silence({ member: { site }, connection, isStale }: SiteFacts): readonly Finding[] {
   const since = visitedAt(site);
   if (since !== null) return [{ cause: "visited", since }];
-  if (connection === "offline")
-    return [{ cause: "offline", since: formatTimestamp(offlineSince(site, context.trouble)), facts: {} }];
+  if (connection === "offline") return [{ cause: "offline", since: formatTimestamp(offlineSince(site)), facts: {} }];
   if (connection === "never") return [{ cause: "never-connected" }];
   if (site.report !== null && isStale) return [{ cause: "no-report", since: formatTimestamp(site.report.at) }];
   const isOfThisStart = site.report !== null && (site.boot === null || site.report.body.boot === site.boot);
@@ -231,7 +224,7 @@ function unhealthyObjects({ member: { site }, notable }: SiteFacts): readonly Fi
   return notable.filter(isUnhealthy).map((item) => {
     const { bundle } = item;
     const blocked = site.report?.body.blocked?.find((entry) => entry.bundle === bundle);
-    const since = ownValue(site.report?.unhealthySince, bundle);
+    const since = unhealthySince(site, bundle);
     const problem = runningProblem({ ...item, blocked }) ?? undefined;
     const other = displacedBy(item, notable);
     const words = other ? `${other} has failed here, and may have displaced it: ${problem}` : problem;

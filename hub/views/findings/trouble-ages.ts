@@ -1,4 +1,5 @@
 /** This file notes when the hub first saw each cause at a site, and gives findings these times. */
+
 import type { FindingView } from "../../../shared/api/finding.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { needsPerson } from "../../../shared/findings/cause.ts";
@@ -6,15 +7,14 @@ import { type Finding, siteRowOf } from "../../../shared/findings/causes.ts";
 import type { Silence } from "../../../shared/findings/site-causes.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { isMoving } from "../../../shared/texts/site-health.ts";
-import { withGap } from "../../fleet/gaps.ts";
-import { lastHeardAt } from "../../fleet/lost-decisions.ts";
+import { isUnhealthy } from "../../fleet/bundle-health.ts";
+import { countedFrom } from "../../fleet/gaps.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
-import type { Absence, CauseTimes, TroubleTimes } from "../../fleet/trouble-times.ts";
-import { isUnhealthy } from "../../fleet/unhealthy-since.ts";
-import { connectionOf } from "../sites/connection.ts";
+import { offlineSince, unhealthySince } from "../../fleet/trouble-record.ts";
+import type { CauseTimes, TroubleTimes } from "../../fleet/trouble-times.ts";
 import type { SiteFacts } from "./detector.ts";
 import { activeMarks, markOf } from "./known-trouble.ts";
-import { isSilence, offlineSince } from "./state-detectors.ts";
+import { isSilence } from "./state-detectors.ts";
 import { usualSilence } from "./usual-silence.ts";
 
 /** Trouble that returns within this time is the same trouble. */
@@ -85,13 +85,13 @@ function silenceOf(facts: SiteFacts): Silence {
     .map(({ bundle }) => bundle)
     .filter((bundle) => markOf({ cause: "unhealthy", bundle }, activeMarks(site, now)) === undefined);
   const times = unhealthy.map(
-    (bundle) =>
-      firstSeen({ cause: "unhealthy", bundle }, facts) ?? ownValue(site.report?.unhealthySince, bundle) ?? site.heardAt,
+    (bundle) => firstSeen({ cause: "unhealthy", bundle }, facts) ?? unhealthySince(site, bundle) ?? site.heardAt,
   );
   const health = unhealthy.length === 0 ? {} : { unhealthy, unhealthySince: formatTimestamp(Math.max(...times)) };
   if (trouble === undefined) return health;
-  const usual = isNoted(site, trouble) ? usualSilence(trouble, site.id, now) : undefined;
-  const from = Math.max(silentFrom(site, trouble, now), usual?.end ?? 0);
+  const since = offlineSince(site);
+  const usual = ownValue(trouble.silences, site.id) === since ? usualSilence(trouble, site.id, now) : undefined;
+  const from = Math.max(countedFrom(Math.max(since, usual?.end ?? 0), trouble, now), usual?.end ?? 0);
   const silence = {
     ...health,
     countedFrom: formatTimestamp(from),
@@ -101,51 +101,6 @@ function silenceOf(facts: SiteFacts): Silence {
   return now - from >= trouble.offlineMs ? { ...silence, isOverdue: true } : silence;
 }
 
-/** Any message of a site ends the silence that the hub has noted for it. */
-function isNoted({ id, heardAt }: Site, { silences }: TroubleTimes): boolean {
-  return (ownValue(silences, id) ?? -1) >= heardAt;
-}
-
-/** A site without a noted silence was connected when the hub last looked. */
-function silentFrom(site: Site, times: TroubleTimes, now: number): number {
-  const noted = isNoted(site, times) ? ownValue(times.silences, site.id) : undefined;
-  return Math.min(now, noted ?? Math.max(times.at, offlineSince(site)));
-}
-
-/** Returns the times with which a hub starts. A new database has none. */
-export function timesAtStart(
-  stored: TroubleTimes | undefined,
-  members: readonly FleetMember[],
-  now: number,
-): TroubleTimes {
-  const stoppedAt = Math.min(now, Math.max(stored?.at ?? 0, lastHeardAt(members.map(({ site }) => site))));
-  const absences: Record<string, Absence> = {};
-  const silences = members.flatMap((member) => {
-    const { id, site } = member;
-    const noted = ownValue(stored?.silences, id) ?? -1;
-    if (noted < site.heardAt && connectionOf(member, { now: stoppedAt, runs: [] }) !== "offline") return [];
-    absences[id] = (noted >= site.heardAt && ownValue(stored?.absences, id)) || [offlineSince(site)];
-    const usualEnd = Math.min(stoppedAt, ownValue(stored?.usualEnds, id) ?? 0);
-    return [[id, (noted < site.heardAt ? offlineSince(site) : Math.max(noted, usualEnd)) + now - stoppedAt] as const];
-  });
-  const usualEnds = lastingUsualEnds(stored, absences);
-  return {
-    at: now,
-    stoppedAt,
-    causes: stored?.causes ?? {},
-    silences: Object.fromEntries(silences),
-    absences,
-    usualEnds,
-    runs: stored?.runs ?? {},
-    ...(stoppedAt > 0 && { gaps: withGap(stored?.gaps, stoppedAt, now) }),
-  };
-}
-
-function lastingUsualEnds(last: TroubleTimes | undefined, absences: Record<string, Absence>): Record<string, number> {
-  const goesOn = ([id]: [string, number]): boolean => ownValue(absences, id) === ownValue(last?.absences, id);
-  return Object.fromEntries(Object.entries(last?.usualEnds ?? {}).filter(goesOn));
-}
-
 /** `findingsOf` must return the findings without the times of `last`. */
 export function nextTimes(
   last: TroubleTimes,
@@ -153,20 +108,17 @@ export function nextTimes(
   findingsOf: (member: FleetMember) => readonly Finding[],
   now: number,
 ): TroubleTimes {
-  const absences: Record<string, Absence> = {};
   const causes: Record<string, Record<string, CauseTimes>> = {};
   const silences: Record<string, number> = {};
   for (const member of members) {
     const [{ id, site }, findings] = [member, findingsOf(member)];
-    if (findings.some(({ cause }) => cause === "offline")) {
-      const from = silentFrom(site, last, now);
-      silences[id] = from;
-      absences[id] = (isNoted(site, last) && ownValue(last.absences, id)) || [from, offlineSince(site, last)];
-    }
+    if (findings.some(({ cause }) => cause === "offline")) silences[id] = offlineSince(site);
     const times = nextCauses(ownValue(last.causes, id) ?? {}, findings, site, now);
     if (Object.keys(times).length > 0) causes[id] = times;
   }
-  return { at: now, causes, silences, absences, usualEnds: lastingUsualEnds(last, absences) };
+  const goesOn = ([id]: [string, number]): boolean => ownValue(silences, id) === ownValue(last.silences, id);
+  const usualEnds = Object.fromEntries(Object.entries(last.usualEnds ?? {}).filter(goesOn));
+  return { at: now, causes, silences, usualEnds };
 }
 
 function nextCauses(

@@ -4,6 +4,7 @@
  */
 
 import { ownValue } from "../../../shared/own-value.ts";
+import { countedFrom } from "../../fleet/gaps.ts";
 import type { EndedFault, TroubleTimes } from "../../fleet/trouble-times.ts";
 
 const MINUTE_MS = 60_000;
@@ -57,12 +58,11 @@ function slackFor(lengthMs: number): number {
 
 /** Returns undefined unless the site's noted silence began as a usual one. */
 export function usualSilence(
-  { silences, absences, usualEnds }: TroubleTimes,
+  times: TroubleTimes,
   site: string,
   now: number,
 ): { end: number; isLate: boolean } | undefined {
-  const [[since] = [], end] = [ownValue(absences, site), ownValue(usualEnds, site)];
+  const [since, end] = [ownValue(times.silences, site), ownValue(times.usualEnds, site)];
   if (since === undefined || end === undefined) return undefined;
-  // A site cannot return while no hub runs, so its silence may count from a later time.
-  return { end, isLate: now - Math.max(end, ownValue(silences, site) ?? 0) >= slackFor(end - since) };
+  return { end, isLate: now - countedFrom(end, times, now) >= slackFor(end - since) };
 }

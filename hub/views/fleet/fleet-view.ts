@@ -3,10 +3,10 @@ import type { EventView, FleetView, RolloutList, RolloutView, RunView, SiteView 
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { healthOfState, shownState } from "../../../shared/findings/site-state.ts";
 import { OUTAGE_AFTER_MS } from "../../../shared/findings/status/silence.ts";
-import { ownValue } from "../../../shared/own-value.ts";
 import { dependencyText } from "../../../shared/texts/dependency-text.ts";
 import type { SiteConnection } from "../../broker/bus.ts";
-import type { FleetMember } from "../../fleet/site.ts";
+import type { FleetMember, Site } from "../../fleet/site.ts";
+import { offlineSince } from "../../fleet/trouble-record.ts";
 import type { JoinPort } from "../../joins/join-port.ts";
 import { precedingOf } from "../../rollout/facts/blockers.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
@@ -95,10 +95,9 @@ export function viewAround<
 function justStarted({ trouble, members, connected, now }: Snapshot): Pick<FleetView, "justStartedAt"> {
   const startedAt = trouble?.startedAt;
   if (startedAt === undefined || Math.abs(now - startedAt) >= OUTAGE_AFTER_MS) return {};
+  const wasMissed = (site: Site): boolean => offlineSince(site) < (trouble?.stoppedAt ?? 0);
   const isAwaited = ({ id, site }: FleetMember): boolean =>
-    site.heardAt < startedAt &&
-    connected?.has(id) === false &&
-    (ownValue(trouble?.absences, id)?.[0] ?? startedAt) >= startedAt;
+    connected?.has(id) === false && (site.missingSince ?? 0) > startedAt && !wasMissed(site);
   return [...expectedSites(members).values()].some(isAwaited) ? { justStartedAt: formatTimestamp(startedAt) } : {};
 }
 

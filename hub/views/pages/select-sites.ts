@@ -7,8 +7,8 @@ import { SEVERITIES } from "../../../shared/findings/cause.ts";
 import { matchesFilter } from "../../../shared/findings/site-filter.ts";
 import { shownSeverity } from "../../../shared/findings/site-state.ts";
 import { versionName } from "../../../shared/texts/labels.ts";
+import { offlineSince } from "../../fleet/trouble-record.ts";
 import { versionOf } from "../bundles/known-versions.ts";
-import { offlineSince } from "../findings/state-detectors.ts";
 import type { FleetMoment, FoundSite } from "./fleet-moment.ts";
 import { searchSites } from "./site-search.ts";
 
@@ -64,8 +64,7 @@ function runningVersion({ bundles }: FoundSite, name: string, { context }: Fleet
 /** `sort` is `site`, `offline` or `bundle:NAME`. By default, the worst site comes first. */
 function sortKey(site: FoundSite, sort: string | undefined, moment: FleetMoment): string | number {
   if (sort === "site") return 0;
-  if (sort === "offline")
-    return site.connection === "offline" ? offlineSince(site.member.site, moment.snapshot.trouble) : Number.MAX_VALUE;
+  if (sort === "offline") return site.connection === "offline" ? offlineSince(site.member.site) : Number.MAX_VALUE;
   if (sort?.startsWith("bundle:")) return padNumbers(runningVersion(site, sort.slice("bundle:".length), moment) ?? "~");
   const ranks = site.findings.map((finding) => SEVERITIES.indexOf(shownSeverity(finding)));
   const severity = site.state === "retired" ? SEVERITIES.length : Math.min(SEVERITIES.length, ...ranks);

@@ -2,7 +2,7 @@ import type { Failure, SiteNote, SiteSample } from "../../../shared/api/run-stat
 import { isHealthy, isReportOf } from "../../../shared/messages/report.ts";
 import { suspensionsOf } from "../../../shared/messages/suspension.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import { isUnhealthy } from "../../fleet/unhealthy-since.ts";
+import { isUnhealthy } from "../../fleet/bundle-health.ts";
 import { holdOfBundle, holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { isPause } from "../../rollout/status/reasons.ts";
 import type { RunOutlook } from "../../rollout/status/run-status.ts";

@@ -6,7 +6,9 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { ineligibleReason } from "../../../shared/waves/eligibility.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
+import { countedFrom } from "../../fleet/gaps.ts";
 import type { FleetMember } from "../../fleet/site.ts";
+import { offlineSince } from "../../fleet/trouble-record.ts";
 import { holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
 import type { BehindReason, Standing } from "../../rollout/status/standing.ts";
@@ -28,10 +30,10 @@ export function laggingRollouts(
   { standings = [], runs, now, connected, trouble }: Snapshot,
   known: KnownVersions,
 ): LaggingRollout[] {
-  const isOverdue = ({ id, site }: FleetMember): boolean => {
-    const from = ownValue(trouble?.silences, id) ?? now;
-    return trouble !== undefined && from >= site.heardAt && now - from >= trouble.offlineMs;
-  };
+  const isOverdue = ({ id, site }: FleetMember): boolean =>
+    trouble !== undefined &&
+    ownValue(trouble.silences, id) === offlineSince(site) &&
+    now - countedFrom(offlineSince(site), trouble, now) >= trouble.offlineMs;
   return standings
     .filter(({ behind }) => behind.size > 0)
     .map((standing) => {

@@ -7,13 +7,14 @@ import { ownValue } from "../../../shared/own-value.ts";
 import type { SiteConnection } from "../../broker/bus.ts";
 import { reconnectSeconds } from "../../fleet/reconnects.ts";
 import type { Assigned, FleetMember } from "../../fleet/site.ts";
+import { offlineSince } from "../../fleet/trouble-record.ts";
 import { holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { versionOf } from "../bundles/known-versions.ts";
 import { hasRemoved } from "../bundles/version-traits.ts";
 import { siteExplanation } from "../failures/failure-reasons.ts";
 import { type FleetContext, fleetContext } from "../findings/detector.ts";
 import { siteFindings } from "../findings/site-findings.ts";
-import { offlineSince, visitedAt } from "../findings/state-detectors.ts";
+import { visitedAt } from "../findings/state-detectors.ts";
 import { withEarlierTrouble } from "../runs/gate-advice.ts";
 import type { Snapshot } from "../snapshot.ts";
 import { assignedBundles, behindViews } from "./behind.ts";
@@ -54,7 +55,7 @@ export function siteView(member: FleetMember, context: SiteContext, usual?: Usua
     state,
     findings,
     connection,
-    offlineSince: connection === "offline" ? formatTimestamp(offlineSince(site, context.trouble)) : null,
+    offlineSince: connection === "offline" ? formatTimestamp(offlineSince(site)) : null,
     lastHeard: site.heardAt === 0 ? null : formatTimestamp(site.heardAt),
     ...(visited !== null && { visitedAt: visited }),
     ...(body?.owner && {

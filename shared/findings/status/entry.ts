@@ -3,7 +3,7 @@
 import type { FindingView } from "../../api/finding.ts";
 import type { FleetView } from "../../api/fleet.ts";
 import type { Period, Statement, StatusEntry } from "../../api/status.ts";
-import { formatDuration } from "../../texts/labels.ts";
+import { formatDuration } from "../../format-duration.ts";
 import { decisiveReason, excludedApprover } from "../../texts/verdict.ts";
 import { type Card, cardOf } from "../cards.ts";
 import type { Overview, Step } from "../cause.ts";

@@ -63,5 +63,5 @@ test.for([
     owner,
     () => null,
   );
-  expect(describeBlocked({ reason: "held", message: block?.message ?? "" })).not.toContain("hold");
+  expect(describeBlocked({ reason: "held", message: block?.message ?? "", isOfOwner: true })).not.toContain("hold");
 });

@@ -56,7 +56,9 @@ test("a release names the sites whose agent is too old, or says that it cannot",
     const err: string[] = [];
     const output = { print: () => {}, printError: (line: string) => err.push(line) };
     const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
-    expect(await runSkerry(["release", "pos", "--dry-run"], environment), err.join("\n")).toBe(0);
+    expect(await runSkerry(["release", "pos", "--dry-run", "--accept=takeover:pos"], environment), err.join("\n")).toBe(
+      0,
+    );
     return err.filter((line) => line.includes("agent before"));
   };
   const start = "warning: these sites have an agent before 0.13.0, so they";

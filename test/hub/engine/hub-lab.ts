@@ -134,7 +134,7 @@ export class HubLab {
       writer,
       state: engineState,
       repository: this.throughMirror(repository, engineState),
-      ...(watch && { gaps: () => watch.gaps }),
+      trouble: watch ?? undefined,
       observe: () => ({
         dependencies: this.dependencies,
         trouble: watch?.current,

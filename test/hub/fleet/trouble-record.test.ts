@@ -111,12 +111,12 @@ it.each([
   ["had left before the last hub stopped", 30, [[30, 170]]],
   ["was connected then", undefined, [[105, 95]]],
 ])("a new hub knows since when it misses a site that %s", (_, leftAt, expected) => {
-  const missing = missingAtStart(after([]), leftAt && leftAt * MINUTE, 100 * MINUTE);
+  const missing = missingAtStart(after([]), { disconnectedAt: leftAt && leftAt * MINUTE }, 100 * MINUTE);
   expect(minutesOf(connects()(missing, 200 * MINUTE), "silence")).toEqual(expected);
 });
 
 it("a site that returns soon after the start of a hub has not been silent", () => {
-  const missing = missingAtStart(after([]), undefined, 100 * MINUTE);
+  const missing = missingAtStart(after([]), {}, 100 * MINUTE);
   expect(minutesOf(connects()(missing, 104 * MINUTE), "silence")).toEqual([]);
 });
 

@@ -1,8 +1,7 @@
 import { rememberCommits } from "../../../hub/fleet/commits.ts";
 import { rememberHealthyTime } from "../../../hub/fleet/healthy-time.ts";
-import { rememberOutages } from "../../../hub/fleet/outages.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { rememberTrouble } from "../../../hub/fleet/trouble-record.ts";
+import { rememberOutages, rememberTrouble } from "../../../hub/fleet/trouble-record.ts";
 import { factsOfBundle, type HubFacts } from "../../../hub/rollout/facts/bundle-facts.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { type RunOrder, startRun } from "../../../hub/rollout/requests/start-run.ts";

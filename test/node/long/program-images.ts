@@ -16,6 +16,7 @@ if [ ! -s "$PGDATA/PG_VERSION" ]; then
   initdb --pwfile /var/run/password --no-locale --no-sync --auth-local trust --auth-host trust
   echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
 fi
+chmod 00700 "$PGDATA"
 exec postgres -h '*'`;
 
 export function addRestic(root: string): void {

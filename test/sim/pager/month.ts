@@ -4,7 +4,7 @@
  */
 import { setImmediate } from "node:timers/promises";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { unhealthySince } from "../../../hub/fleet/unhealthy-since.ts";
+import { rememberOutages } from "../../../hub/fleet/trouble-record.ts";
 import { TroubleWatch } from "../../../hub/process/trouble-watch.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
@@ -97,7 +97,6 @@ function withReport(member: FleetMember, troubles: readonly Trouble[], now: numb
     return { ...(site.report?.body.items[0] as ReportItem), bundle, objects };
   });
   const body = { ...site.report.body, items };
-  const since = unhealthySince(body, site.report, now);
-  const report = { body, at: now, ...(since && { unhealthySince: since }) };
-  return { ...member, site: { ...site, presence: "online", heardAt: now, report } };
+  const report = { body, at: now };
+  return { ...member, site: { ...rememberOutages(site, body, now), presence: "online", heardAt: now, report } };
 }

@@ -91,7 +91,11 @@ export class WorldFleet {
     hub.decision = undefined;
     for (const { id, shop } of this.places) {
       const { site } = hub.member(id);
-      hub.changeSite(id, {}, missingAtStart({ ...site, presence: "online" }, site.offlineAt, hub.now));
+      hub.changeSite(
+        id,
+        {},
+        missingAtStart({ ...site, presence: "online" }, { disconnectedAt: site.offlineAt }, hub.now),
+      );
       shop.changesAt = this.now;
     }
     [this.#hubDownSince, this.model.isHubDown] = [null, false];
