@@ -13,6 +13,8 @@ interface ByRules {
   record: number;
   lastMove: Move | undefined;
   back: boolean;
+  /** The run leaves the site this record, because its newer values were reverted. */
+  kept?: number | undefined;
 }
 
 /**
@@ -21,18 +23,20 @@ interface ByRules {
  */
 export function recordForDrive(
   member: FleetMember,
-  { rollout, record: wanted, lastMove, back }: ByRules,
+  { rollout, record: wanted, lastMove, back, kept }: ByRules,
   facts: BundleFacts,
 ): { record: number; reverted: DriveEntry[] } {
   const { proven = [] } = facts.history.rollouts.get(rollout) ?? {};
   const entries = ownValue(member.site.onDrives, facts.bundle) ?? [];
-  // A later run has taken the record of a reverted run through the waves again.
+  const wasReleasedAgain = (entry: DriveEntry): boolean =>
+    kept === undefined && proven.some((run) => comesAfter(run, entry.run));
   const isGood = (entry: DriveEntry): boolean =>
-    runOfEntry(entry, facts)?.revert === undefined || proven.some((run) => comesAfter(run, entry.run));
-  const passed = passedRecord(member, rollout, facts);
+    runOfEntry(entry, facts)?.revert === undefined || wasReleasedAgain(entry);
+  const passed = kept ?? passedRecord(member, rollout, facts);
   // With `back`, a site takes an older record too, which must not undo an unreported rotation.
   const good = Math.max(0, ...entries.filter(isGood).map(({ record }) => record));
-  if (passed === undefined || lastMove?.reason === "admitted" || holdOfBundle(member.site, facts.bundle) !== null)
+  const getsNewest = lastMove?.reason === "admitted" && kept === undefined;
+  if (passed === undefined || getsNewest || holdOfBundle(member.site, facts.bundle) !== null)
     return { record: back ? Math.max(wanted, good) : wanted, reverted: [] };
   const reverted = entries.filter(({ record }) => record > Math.max(passed, good));
   if (!back && reverted.length === 0) return { record: wanted, reverted };

@@ -6,7 +6,7 @@ import { commitsOf, isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Commit } from "../../fleet/site.ts";
 import { isOfFleet } from "../facts/blockers.ts";
 import { type BundleFacts, contentOf, type RunFacts, targetOf } from "../facts/bundle-facts.ts";
-import { holdOfBundle, isUpdating, originOf, requestFor, type SiteState } from "../facts/evidence.ts";
+import { holdOfBundle, isUpdating, originOf, requestFor, type SiteState, valuesSince } from "../facts/evidence.ts";
 import type { Revision } from "../model/revision.ts";
 import { isStopped, type Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
@@ -31,10 +31,16 @@ export function presentRevision(site: SiteState, serving: RunFacts | undefined, 
     return knownRevision(sent, { record: sent.record, mayStart: false }, site, facts);
   }
   const request = sent && requestFor(site, sent.run, item);
-  if (request !== undefined && request.record >= item.record && whyNoRedeploy(site, serving, facts) === null) {
-    return knownRevision(item, { record: request.record, mayStart: true, retry: request.retry }, site, facts);
-  }
+  const record = request && requestedRecord(request.record, item, site);
+  if (record !== undefined && whyNoRedeploy(site, serving, facts) === null)
+    return knownRevision(item, { record, mayStart: true, retry: request?.retry }, site, facts);
   return knownRevision(item, { record: item.record, mayStart: isConfirmed(item, site, facts) }, site, facts);
+}
+
+/** A site can download only its newest record. Values that came after the request need a wave. */
+function requestedRecord(requested: number, item: ReportItem, site: SiteState): number | undefined {
+  if (requested <= item.record) return requested === item.record ? requested : undefined;
+  return requested >= valuesSince(site) ? site.member.record : undefined;
 }
 
 function hasFailedIn(run: Run, { member }: SiteState): boolean {

@@ -7,8 +7,9 @@ import type { Target } from "../../../shared/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { DriveEntry, FleetMember } from "../../fleet/site.ts";
 import { type BundleFacts, contentOf, targetOf } from "../facts/bundle-facts.ts";
-import { siteState, valuesSince } from "../facts/evidence.ts";
+import { keptRecord, type SiteState, siteState, valuesSince } from "../facts/evidence.ts";
 import { stopsOf } from "../facts/history.ts";
+import type { Run } from "../model/run.ts";
 import type { Wait } from "../model/wait.ts";
 import type { Desired } from "./desired-version.ts";
 import { afterCommit, asServedByDrive, entryOf, type Move, movesOf } from "./drive-outcome.ts";
@@ -76,7 +77,8 @@ export function versionsForDrive(reported: FleetMember, facts: BundleFacts): Dri
   const steps = path?.kind === "steps" ? path.steps.map(({ run }) => run) : [];
   const targets = target === undefined || isStopped ? [] : [...steps.map((run) => run.target), target];
   const isKnownBack = moves.some((move) => isRollback(move) || move.revision.mayGoDown);
-  const byRules = { rollout, record: wanted, lastMove: moves.at(-1), back: isKnownBack || guess !== null };
+  const kept = owner && keptByRun(owner.run, site, wanted);
+  const byRules = { rollout, record: wanted, lastMove: moves.at(-1), back: isKnownBack || guess !== null, kept };
   const { record, reverted } =
     offered.reason === "pinned" ? { record: wanted, reverted: [] } : recordForDrive(member, byRules, facts);
   const backFrom = [...new Set([...(guess?.from ?? []), ...reverted])];
@@ -103,6 +105,11 @@ export function versionsForDrive(reported: FleetMember, facts: BundleFacts): Dri
         ? (ofGuess ?? note)
         : (note ?? ofGuess),
   };
+}
+
+/** Values that were set after the run has completed do not end what it has kept away. */
+function keptByRun(run: Run, site: SiteState, wanted: number): number | undefined {
+  return wanted < valuesSince(site) ? ownValue(run.plan.kept, site.member.id)?.record : keptRecord(run, site);
 }
 
 function isRollback({ reason }: Desired): boolean {

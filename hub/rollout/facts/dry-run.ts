@@ -32,7 +32,10 @@ export function answerOf(run: Run, progress: SiteProgress, site: SiteState): Sit
 }
 
 /** A dry run with an older site record does not count, because it rendered different objects. */
-export function dryRunOf(run: Pick<Run, "target" | "plan">, member: SiteState["member"]): PreparedRevision | undefined {
+export function dryRunOf(
+  run: Pick<Run, "target" | "plan" | "startedAt">,
+  member: SiteState["member"],
+): PreparedRevision | undefined {
   const { target } = run;
   const prepared = member.site.report?.body.prepared?.find(({ bundle }) => bundle === target.bundle);
   const isOfTarget = prepared?.digest === shortenDigest(target.digest) && prepared.values === target.values;

@@ -63,13 +63,14 @@ export function valuesSince({ member, bundle }: Pick<SiteState, "member" | "bund
   return Math.max(ownValue(member.site.valuesSince, bundle) ?? 0, ownValue(member.recordFloors, bundle) ?? 0);
 }
 
+type RunWithPlan = Pick<Run, "plan" | "startedAt">;
 type SiteOfBundle = Pick<SiteState, "member" | "bundle">;
 
 /**
  * Returns the earlier record that the site keeps in this run, because its newest values were
  * reverted. That ends when a person changes its values or labels, or gives it the newest record.
  */
-export function keptRecord({ plan }: Pick<Run, "plan">, site: SiteOfBundle): number | undefined {
+export function keptRecord({ plan, startedAt }: RunWithPlan, site: SiteOfBundle): number | undefined {
   const { member, bundle } = site;
   const kept = ownValue(plan.kept, member.id);
   if (kept === undefined || kept.since !== valuesSince(site)) return undefined;
@@ -77,17 +78,18 @@ export function keptRecord({ plan }: Pick<Run, "plan">, site: SiteOfBundle): num
   if (itemOf(member.site, bundle) === undefined) return undefined;
   const { sameLabels } = member.site;
   const labelsSince = sameLabels?.to === member.record ? sameLabels.from : member.record;
-  const hasNewest = (ownValue(member.assigned, bundle)?.record ?? 0) >= kept.since;
+  const sent = ownValue(member.assigned, bundle);
+  const hasNewest = sent !== undefined && sent.at >= startedAt && sent.record >= kept.since;
   return labelsSince > kept.since || hasNewest ? undefined : kept.record;
 }
 
 /** Returns the record that the run gives the site. */
-export function recordOfRun(run: Pick<Run, "plan">, site: SiteOfBundle): number {
+export function recordOfRun(run: RunWithPlan, site: SiteOfBundle): number {
   return keptRecord(run, site) ?? site.member.record;
 }
 
 /** Returns the number of the oldest site record that has the values that the run gives the site. */
-export function valuesOfRunSince(run: Pick<Run, "plan">, site: SiteOfBundle): number {
+export function valuesOfRunSince(run: RunWithPlan, site: SiteOfBundle): number {
   return keptRecord(run, site) ?? valuesSince(site);
 }
 

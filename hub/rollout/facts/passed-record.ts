@@ -29,7 +29,11 @@ export function passedRecord(member: FleetMember, rollout: string, facts: Bundle
   const reverted = completionsAmong(
     [...hub.archive.values(), ...hub.runs.values()].filter((run) => run.rollout === rollout && run.revert),
   ).filter(({ at }) => at > completedAt);
-  let record = recordAt(completedAt);
+  const completed = hub.runs
+    .values()
+    .find((run) => run.rollout === rollout && run.stage.kind === "completed" && run.stage.at === completedAt);
+  // That run has left the site an earlier record if the newest values were reverted.
+  let record = ownValue(completed?.plan.kept, member.id)?.record ?? recordAt(completedAt);
   for (const [index, { run }] of reverted.entries()) {
     const before = reverted[index - 1];
     // A site keeps the records of its last two commits. If it went from one reverted version

@@ -9,17 +9,22 @@ import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { KeptRecord, Plan, Target } from "../../../shared/waves/plan.ts";
 import type { FleetMember } from "../../fleet/site.ts";
+import { asServedByDrive } from "../desired/drive-outcome.ts";
 import { activePin } from "../desired/pin.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
-import { keptRecord, type SiteState, siteState, valuesSince } from "../facts/evidence.ts";
+import { itemOf, keptRecord, type SiteState, siteState, valuesSince } from "../facts/evidence.ts";
+import { passedRecord } from "../facts/passed-record.ts";
 import { isAboutRecords } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
 
 /** `last` is the last run of the rollout. Returns undefined if the site has no reverted values. */
-export function recordBeforeRevert(last: Run, site: SiteState): KeptRecord | undefined {
-  const { member, bundle, item, sent } = site;
+export function recordBeforeRevert(
+  last: Run,
+  site: SiteState,
+  record: number | undefined = site.sent?.record ?? site.item?.record,
+): KeptRecord | undefined {
+  const { member, bundle } = site;
   const since = valuesSince(site);
-  const record = sent?.record ?? item?.record;
   if (record === undefined || record >= since || !last.sites.has(member.id)) return undefined;
   if (record < (ownValue(member.recordFloors, bundle) ?? 0)) return undefined;
   const changedAt = ownValue(member.site.valuesChangedAt, bundle) ?? Number.POSITIVE_INFINITY;
@@ -43,11 +48,18 @@ export function withKeptRecords(
 ): Plan {
   const kept = fleet.flatMap((member) => {
     if (member.site.valuesChangedAt === undefined) return [];
-    const site = siteState(member, target.bundle);
-    const earlier = recordBeforeRevert(last, site);
+    const site = siteState(asServedByDrive(member, facts), target.bundle);
+    const earlier = isServedByDrive(member, target.bundle)
+      ? recordBeforeRevert(last, site, keptRecord(last, site) ?? passedRecord(member, last.rollout, facts))
+      : recordBeforeRevert(last, site);
     return earlier === undefined || needsNewestRecord(target, site, facts) ? [] : [[member.id, earlier] as const];
   });
   return kept.length === 0 ? plan : { ...plan, kept: Object.fromEntries(kept) };
+}
+
+/** The reports of such a site may lack its last drives, which may have had the reverted values. */
+function isServedByDrive({ site }: FleetMember, bundle: string): boolean {
+  return site.onDrives !== undefined && (site.report?.imported === true || itemOf(site, bundle) === undefined);
 }
 
 /** An earlier record does not fit a version that has a new or changed variable for the site. */

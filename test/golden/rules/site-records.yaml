@@ -284,3 +284,12 @@
     - rule: A value with --no-return is never held back
       when: a has a new secret with --no-return, north names v2 canary, revert north, north names v3
       expect: { a gets: v3#2 }
+
+- given: a opens, b opens, north completes v1, north names v2 soaking, b leaves, b has a new secret, b is redeployed
+  rules:
+    - rule: An offline site can get only its newest record, so a redeploy ends with the next change of its values
+      when: b has a new secret, b returns, sites follow
+      expect: { b runs: v1 }
+    - rule: After another change of its record, the redeploy names the newest one
+      when: b has a new record, b returns, sites follow
+      expect: { b runs: v1#3 }
