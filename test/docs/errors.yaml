@@ -97,7 +97,7 @@ codes:
     - cause: The site does not run a bundle that this version requires, or runs an older version of it.
       cure: Roll out the required bundle first. The site then starts automatically.
     - cause: The site runs a version that is older than `from`.
-      cure: Give the site a version in between first. A hub of 0.8.0 or later does that by itself.
+      cure: The hub gives the site a version in between by itself. Without a hub, do that first.
     - cause: Another bundle of the site requires the version that runs now.
       cure: Change the other bundle first.
   future:

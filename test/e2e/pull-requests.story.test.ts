@@ -227,7 +227,7 @@ const closeWindow = (name: string) =>
   host.merge(host.open((clone) => clone.edit(`rollouts/${name}.yaml`, /$/, CLOSED)));
 const openWindow = (name: string) => host.merge(host.open((clone) => clone.edit(`rollouts/${name}.yaml`, CLOSED, "")));
 
-test("a person's pause outlasts a merge, but not a release", LONG, async () => {
+test("a person's pause outlasts a merge and a release", LONG, async () => {
   const name = "team-pause";
   const pause = () => succeed(host.clone(), "rollout", "pause", name, "--reason", "it looks wrong");
   await ship((clone) => addApplication(clone, name, "good"));
@@ -254,8 +254,11 @@ test("a person's pause outlasts a merge, but not a release", LONG, async () => {
   const laptop = host.job();
   setText(name, "fixed")(laptop);
   laptop.edit(`rollouts/${name}.yaml`, ", soak: 1h", "");
-  await succeed(laptop, "release", name, ...keys("pos"), "--watch", "--timeout", "3m");
-  expect(await texts(name)).toEqual(["fixed", "fixed"]);
+  await succeed(laptop, "release", name, ...keys("pos"));
+  await waitFor(async () => expect(await lastRun(name)).toMatchObject({ version: "1.4.5", phase: "paused" }), SLOWLY);
+  expect(await texts(name)).toEqual(["later", "good"]);
+  await succeed(laptop, "rollout", "resume", name, "--reason", "it is fixed");
+  await untilTexts(name, "fixed", "fixed");
 });
 
 test("while the window is closed, each way back works as the plan advises it", LONG, async () => {

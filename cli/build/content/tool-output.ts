@@ -28,9 +28,10 @@ export function parseToolOutput(
     const title = `${withoutLine(file.where(""))} ${formatRef(refOf(file.object))}`;
     return { ...file, where: (pointer: string) => `${title} ${pointer}`.trimEnd() };
   });
-  const yamlWarnings = manifests.warnings.map((warning) =>
-    formatYamlWarning({ ...warning, where: withoutLine(warning.where) }),
-  );
+  // Nobody can edit a chart's archive, and Helm reads its text as the build does.
+  const yamlWarnings = manifests.warnings
+    .filter((warning) => !warning.where.includes(".tgz/"))
+    .map((warning) => formatYamlWarning({ ...warning, where: withoutLine(warning.where) }));
   if (files.length > 0) return { files, faults, warnings: [...warnings, ...yamlWarnings] };
   if (faults.length > 0) throw combineErrors(faults);
   throw new AppError("config", "the rendered output has no Kubernetes object", { where });

@@ -97,9 +97,9 @@ it("each further right stands in the reference, and the new ones in the upgrade 
       .map(({ verb, resource }) => `${verb} ${resource}`),
   );
   expect(missing).toEqual([]);
-  const steps = read("upgrading.md").split("\n## Upgrade from ");
+  const releases = read("../CHANGELOG.md").split("\n## ");
   for (const [, , right, , since = ""] of rows.filter((row) => isAtLeast(row[4]?.trim() ?? "", "0.11.0"))) {
-    const before = since.trim().replace(/\.(\d+)\./, (_, minor) => `.${minor - 1}.`);
-    expect(names(steps.find((text) => text.startsWith(before)))).toEqual(expect.arrayContaining(names(right)));
+    const steps = releases.find((text) => text.startsWith(since.trim()));
+    expect(names(steps)).toEqual(expect.arrayContaining(names(right)));
   }
 });

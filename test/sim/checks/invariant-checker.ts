@@ -182,7 +182,8 @@ export class InvariantChecker implements Facts {
   /** All runs of a restored hub are paused, also new ones. Only a new revert acts at once. */
   private checkPaused(): void {
     for (const { id, phase, revert } of this.runs.values()) {
-      if (revert?.term === this.term) continue;
+      // A revert that has brought all its sites back has nothing left to start.
+      if (revert?.term === this.term || phase.kind === "reverted") continue;
       if (phase.kind !== "paused" && phase.kind !== "aborted" && phase.kind !== "superseded")
         this.fail("restored", `${id} is ${phase.kind} where the hub was restored, and no person resumed anything`, [
           id,
