@@ -14,6 +14,7 @@ import { firstSync } from "./first-sync.ts";
 import { FLEET_HELP, fleet } from "./fleet/bench.ts";
 import { fuzzVerify } from "./fuzz-verify.ts";
 import { gitIdle } from "./git-idle.ts";
+import { gitPacks } from "./git-packs.ts";
 import { history } from "./history.ts";
 import { IDLE_HELP, idle } from "./idle.ts";
 import { imageUpdate } from "./image-update.ts";
@@ -50,6 +51,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   "agent-memory": agentMemory,
   "copy-memory": copyMemory,
   "git-idle": gitIdle,
+  "git-packs": gitPacks,
   apply,
   noop,
   shop,
