@@ -88,7 +88,7 @@ const programs: BuildOptions = {
 };
 
 const page: BuildOptions = {
-  entryPoints: ["hub/ui/app.tsx", "hub/ui/app.css"],
+  entryPoints: ["hub/features/ui/app.tsx", "hub/features/ui/app.css"],
   outdir: "dist/ui",
   bundle: true,
   // Code that few pages need, such as plots, is loaded only by those pages.

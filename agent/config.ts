@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import type * as z from "zod/mini";
 import { agentConfig } from "../shared/config/agent-config.ts";
-import type { NetworkSettings } from "../shared/documents/network-settings.ts";
+import type { NetworkSettings } from "../shared/contract/documents/network-settings.ts";
 import { resolveConfigPath } from "../shared/files/config-path.ts";
 import { resolveCredentialFiles } from "../shared/http/credential-files.ts";
 import { readConfigFile } from "../shared/yaml/config-file.ts";

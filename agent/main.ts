@@ -17,7 +17,8 @@ import { directorySource } from "../shared/source/directory.ts";
 import { parseRoot } from "../shared/verify/root.ts";
 import { VERSION } from "../shared/version.ts";
 import type { AgentConfig } from "./config.ts";
-import type { Failover, FailoverDeps } from "./failover/open-failover.ts";
+import type { Failover, FailoverDeps } from "./features/failover/open-failover.ts";
+import { runAsLeader } from "./features/upgrade/run-as-leader.ts";
 import { hubAddress, hubWebAddresses } from "./hub-link/open-connection.ts";
 import { BACKUP_SELECTION, kubeBackup } from "./identity/kube-backup.ts";
 import { BOX_KEY, openSiteKey, REPORT_KEY } from "./identity/site-keys.ts";
@@ -37,7 +38,6 @@ import { openSources } from "./sources/open-sources.ts";
 import { countRequests, newCounters } from "./status/counters.ts";
 import { openStore } from "./store/open-store.ts";
 import { newTrialState, type TrialState } from "./target/trial-state.ts";
-import { runAsLeader } from "./upgrade/run-as-leader.ts";
 
 /** `gitChild` is the path of the script for the Git child process. */
 export type AgentDeps = Pick<Site, "journal" | "log" | "clock" | "random" | "kernelSaysSynced" | "place"> & {
@@ -178,7 +178,7 @@ async function failoverOf(
   onWait: FailoverDeps["onWait"],
 ): Promise<Failover | null> {
   if (process.env[FAILOVER_VARIABLE] === undefined && !existsSync(join(config.dataDir, COPY_FOLDER))) return null;
-  const { openFailover } = await import("./failover/open-failover.ts");
+  const { openFailover } = await import("./features/failover/open-failover.ts");
   const onLost = (reason: string): void => {
     log.error({ words: reason }, "another node may act now; this agent ends");
     process.exit(1);

@@ -10,7 +10,7 @@ tuneMemory();
 const [command, folder = "", ...rest] = process.argv.slice(2);
 // A copy runs on every node, so it must not load the agent, or the parser of its commands.
 if (command === "copy" && folder.startsWith("/") && rest.length === 0) {
-  const { runCopy } = await import("./failover/open-copy.ts");
+  const { runCopy } = await import("./features/failover/open-copy.ts");
   await runCopy(folder);
 } else {
   const { main } = await import("./main.ts");

@@ -1,4 +1,4 @@
-import { dnsLabel, version } from "../shared/documents/schema-types.ts";
+import { dnsLabel, version } from "../shared/contract/documents/schema-types.ts";
 import { AppError } from "../shared/errors.ts";
 
 /** Parses `NAME@VERSION`. Throws `usage`. */

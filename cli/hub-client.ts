@@ -1,7 +1,7 @@
 import type * as z from "zod/mini";
-import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../shared/api/actions.ts";
-import type { BundleRevertView } from "../shared/api/bundle-revert.ts";
-import type { DriveContent, VisitAnswer } from "../shared/api/drives.ts";
+import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../shared/contract/api/actions.ts";
+import type { BundleRevertView } from "../shared/contract/api/bundle-revert.ts";
+import type { DriveContent, VisitAnswer } from "../shared/contract/api/drives.ts";
 import {
   type EventList,
   eventList,
@@ -12,15 +12,15 @@ import {
   type RunView,
   revertView,
   rolloutList,
-} from "../shared/api/fleet.ts";
-import type { FleetExport } from "../shared/api/fleet-export.ts";
-import type { JoinBatchView, JoinList, NewJoinBatch } from "../shared/api/joins.ts";
-import type { KnownAnswer, KnownRequest } from "../shared/api/known.ts";
-import type { LoginAnswer, loginCode } from "../shared/api/login.ts";
-import type { LogList, LogRequest } from "../shared/api/logs.ts";
-import type { AuditList } from "../shared/api/people.ts";
-import { isOlderRelease, VERSION_HEADER } from "../shared/api/releases.ts";
-import type { RepairAnswer, RepairBody } from "../shared/api/repair.ts";
+} from "../shared/contract/api/fleet.ts";
+import type { FleetExport } from "../shared/contract/api/fleet-export.ts";
+import type { JoinBatchView, JoinList, NewJoinBatch } from "../shared/contract/api/joins.ts";
+import type { KnownAnswer, KnownRequest } from "../shared/contract/api/known.ts";
+import type { LoginAnswer, loginCode } from "../shared/contract/api/login.ts";
+import type { LogList, LogRequest } from "../shared/contract/api/logs.ts";
+import type { AuditList } from "../shared/contract/api/people.ts";
+import { isOlderRelease, VERSION_HEADER } from "../shared/contract/api/releases.ts";
+import type { RepairAnswer, RepairBody } from "../shared/contract/api/repair.ts";
 import {
   type FleetVerbAnswer,
   fleetVerbAnswer,
@@ -32,9 +32,10 @@ import {
   siteVerbAnswer,
   type VerbAnswer,
   verbAnswer,
-} from "../shared/api/verb.ts";
-import { webAddressOf } from "../shared/documents/root.ts";
-import { validate } from "../shared/documents/validate.ts";
+} from "../shared/contract/api/verb.ts";
+import { webAddressOf } from "../shared/contract/documents/root.ts";
+import { validate } from "../shared/contract/documents/validate.ts";
+import type { Visit } from "../shared/contract/messages/drive.ts";
 import { AppError, messageOf } from "../shared/errors.ts";
 import {
   HttpClient,
@@ -44,7 +45,6 @@ import {
   readBody,
 } from "../shared/http/http-client.ts";
 import { proxyFor } from "../shared/http/proxy.ts";
-import type { Visit } from "../shared/messages/drive.ts";
 import type { FleetVerb, SiteVerb } from "../shared/run-verbs.ts";
 import { shellLine } from "../shared/shell-line.ts";
 import { VERSION } from "../shared/version.ts";
@@ -179,7 +179,7 @@ export class HubClient {
   }
 
   async fleet(bundle?: string): Promise<FleetExport> {
-    const { fleetExport } = await import("../shared/api/fleet-export.ts");
+    const { fleetExport } = await import("../shared/contract/api/fleet-export.ts");
     return this.get(fleetExport, "/api/v1/fleet/export", { bundle });
   }
 
@@ -195,7 +195,7 @@ export class HubClient {
 
   /** Returns audit entries, newest first. `before` is `next` from the previous page. */
   async audit(before?: number): Promise<AuditList> {
-    const { auditList } = await import("../shared/api/people.ts");
+    const { auditList } = await import("../shared/contract/api/people.ts");
     const query = before === undefined ? "" : `&before=${before}`;
     return this.#request(auditList, `/api/v1/audit?limit=1000${query}`);
   }
@@ -228,7 +228,7 @@ export class HubClient {
   }
 
   async revertBundle(path: string, body: object): Promise<BundleRevertView> {
-    const { bundleRevertView } = await import("../shared/api/bundle-revert.ts");
+    const { bundleRevertView } = await import("../shared/contract/api/bundle-revert.ts");
     return this.#post(bundleRevertView, path, body);
   }
 
@@ -237,12 +237,12 @@ export class HubClient {
   }
 
   async logs(site: string, request: LogRequest): Promise<LogList> {
-    const { logList } = await import("../shared/api/logs.ts");
+    const { logList } = await import("../shared/contract/api/logs.ts");
     return this.#post(logList, `/api/v1/sites/${encodeURIComponent(site)}/logs`, request);
   }
 
   async repair(site: string, verb: RepairAnswer["verb"], body: RepairBody): Promise<RepairAnswer> {
-    const { repairAnswer } = await import("../shared/api/repair.ts");
+    const { repairAnswer } = await import("../shared/contract/api/repair.ts");
     return this.#post(repairAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
   }
 
@@ -251,12 +251,12 @@ export class HubClient {
     verb: "run" | "result",
     body: ActionRunRequest | ActionResultRequest,
   ): Promise<ActionAnswer> {
-    const { actionAnswer } = await import("../shared/api/actions.ts");
+    const { actionAnswer } = await import("../shared/contract/api/actions.ts");
     return this.#post(actionAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
   }
 
   async markKnown(request: KnownRequest): Promise<KnownAnswer> {
-    const { knownAnswer } = await import("../shared/api/known.ts");
+    const { knownAnswer } = await import("../shared/contract/api/known.ts");
     return this.#post(knownAnswer, "/api/v1/known", request);
   }
 
@@ -265,29 +265,29 @@ export class HubClient {
   }
 
   async joins(): Promise<JoinList> {
-    const { joinList } = await import("../shared/api/joins.ts");
+    const { joinList } = await import("../shared/contract/api/joins.ts");
     return this.#request(joinList, "/api/v1/joins");
   }
 
   async createJoinBatch(batch: NewJoinBatch): Promise<JoinBatchView> {
-    const { joinBatchView } = await import("../shared/api/joins.ts");
+    const { joinBatchView } = await import("../shared/contract/api/joins.ts");
     return this.#post(joinBatchView, "/api/v1/joins", batch);
   }
 
   async revokeJoinBatch(name: string, named: string | undefined): Promise<JoinBatchView> {
-    const { joinBatchView } = await import("../shared/api/joins.ts");
+    const { joinBatchView } = await import("../shared/contract/api/joins.ts");
     const who = named ?? (await this.#ownName());
     const query = who === undefined ? "" : `?who=${encodeURIComponent(who)}`;
     return this.#request(joinBatchView, `/api/v1/joins/${encodeURIComponent(name)}${query}`, { method: "DELETE" });
   }
 
   async driveContent(site: string): Promise<DriveContent> {
-    const { driveContent } = await import("../shared/api/drives.ts");
+    const { driveContent } = await import("../shared/contract/api/drives.ts");
     return this.#request(driveContent, `/api/v1/sites/${encodeURIComponent(site)}/drive`);
   }
 
   async importVisit(body: { visit: Visit; who: string | undefined }): Promise<VisitAnswer> {
-    const { visitAnswer } = await import("../shared/api/drives.ts");
+    const { visitAnswer } = await import("../shared/contract/api/drives.ts");
     return this.#post(visitAnswer, "/api/v1/visits", body);
   }
 
@@ -300,7 +300,7 @@ export class HubClient {
   }
 
   async startSession(code: z.infer<typeof loginCode>): Promise<LoginAnswer> {
-    const { loginAnswer } = await import("../shared/api/login.ts");
+    const { loginAnswer } = await import("../shared/contract/api/login.ts");
     return this.#request(loginAnswer, "/login/command/session", jsonRequest(code));
   }
 

@@ -1,8 +1,8 @@
 import { dirname, join, resolve } from "node:path";
 import * as z from "zod/mini";
+import { dnsLabel, duration, durationMs, textPattern, userSha256 } from "../shared/contract/documents/schema-types.ts";
 import { parsePrivateKey } from "../shared/crypto/ssh-private-key.ts";
 import { ed25519ToRaw, type PrivateKey } from "../shared/crypto/ssh-public-key.ts";
-import { dnsLabel, duration, durationMs, textPattern, userSha256 } from "../shared/documents/schema-types.ts";
 import { AppError } from "../shared/errors.ts";
 import { resolveConfigPath } from "../shared/files/config-path.ts";
 import { readTextFile } from "../shared/files/read-text-file.ts";
@@ -12,8 +12,8 @@ import { maskPassword } from "../shared/process/mask-password.ts";
 import { LOG_LEVELS } from "../shared/process/stdout-log.ts";
 import { isHostKey, parseSshAddress } from "../shared/source/ssh-access.ts";
 import { readConfigFile } from "../shared/yaml/config-file.ts";
-import { alertsConfig } from "./alerts/config.ts";
-import { GIT_HOSTS } from "./commit-status/git-host.ts";
+import { alertsConfig } from "./features/alerts/config.ts";
+import { GIT_HOSTS } from "./features/commit-status/git-host.ts";
 import { loginConfig } from "./people/config.ts";
 
 /**

@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { textPattern } from "./documents/schema-types.ts";
+import { textPattern } from "./contract/documents/schema-types.ts";
 
 /** People read such a code in a terminal, so it cannot have control characters. */
 const unknownCode = textPattern("must be a code of letters, digits and hyphens", /^[A-Za-z0-9-]{1,63}$/);

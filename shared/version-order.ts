@@ -1,4 +1,4 @@
-import { compareVersionOrder, type VersionOrder } from "./documents/schema-types.ts";
+import { compareVersionOrder, type VersionOrder } from "./contract/documents/schema-types.ts";
 import { compareSemver, parseBundleVersion } from "./semver.ts";
 
 export interface NumberedVersion {

@@ -1,8 +1,9 @@
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { load } from "js-yaml";
 import { describe, expect, it } from "vitest";
-import { DATA_FILES } from "../agent/failover/data-files.ts";
-import { breaches, type Source, unusedPublicFiles, WHY } from "./support/import-rules.ts";
+import { DATA_FILES } from "../agent/features/failover/data-files.ts";
+import { breaches, importedFeatures, type Source, unusedPublicFiles, WHY } from "./support/import-rules.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
@@ -21,6 +22,12 @@ describe("the tree", () => {
     expect(unusedPublicFiles(tree())).toEqual([]);
   });
 
+  it("imports features into the core only where the list says so, which may only shrink", () => {
+    const list = "test/core-imports.yaml";
+    const listed = load(readFileSync(join(ROOT, list), "utf8"));
+    expect(importedFeatures(tree()), `remove what is gone from ${list}, and add nothing`).toEqual(listed);
+  });
+
   it("has no test that waits with vitest, which gives up after a second", () => {
     const paths = globSync("test/**/*.ts", { cwd: ROOT });
     const impatient = paths.filter((path) =>
@@ -30,7 +37,7 @@ describe("the tree", () => {
   });
 
   it("says of each JSON file of the agent whether it reaches the node that takes over", () => {
-    const table = "agent/failover/data-files.ts";
+    const table = "agent/features/failover/data-files.ts";
     // One is the manifest of a bundle, and the other is a key of the backup's Secret.
     const elsewhere = ["bundle.json", "marks.json"];
     const named = tree()
@@ -42,9 +49,11 @@ describe("the tree", () => {
 
   it("describes each pattern of a document, so that no message shows a regular expression", () => {
     const undescribed = tree().filter(
-      ({ path, text }) => path !== "shared/documents/schema-types.ts" && /\bz\.regex\(/.test(text),
+      ({ path, text }) => path !== "shared/contract/documents/schema-types.ts" && /\bz\.regex\(/.test(text),
     );
-    expect(undescribed.map(({ path }) => `${path}: use textPattern() of shared/documents/schema-types.ts`)).toEqual([]);
+    expect(
+      undescribed.map(({ path }) => `${path}: use textPattern() of shared/contract/documents/schema-types.ts`),
+    ).toEqual([]);
   });
 });
 
@@ -60,13 +69,15 @@ const VIOLATIONS: Readonly<Record<keyof typeof WHY, Source[]>> = {
   "shared-alone": [
     { path: "shared/verify/root.ts", text: 'import type { Store } from "../../agent/store/store.ts";\n' },
   ],
-  "browser-safe": [{ path: "shared/documents/root.ts", text: 'import { sha256Hex } from "../crypto/sha256.ts";\n' }],
+  "browser-safe": [
+    { path: "shared/contract/documents/root.ts", text: 'import { sha256Hex } from "../../crypto/sha256.ts";\n' },
+  ],
   layers: [{ path: "agent/plan/plan.ts", text: 'import type { Report } from "../hub-link/report.ts";\n' }],
   "adapters-at-the-edge": [
     { path: "agent/reconcile/loop.ts", text: 'import { sqliteStore } from "../store/sqlite.ts";\n' },
   ],
   "pure-is-pure": [{ path: "hub/rollout/step.ts", text: "export const at = () => Date.now();\n" }],
-  "ui-is-light": [{ path: "hub/ui/app.tsx", text: 'import type { Run } from "../rollout/run.ts";\n' }],
+  "ui-is-light": [{ path: "hub/features/ui/app.tsx", text: 'import type { Run } from "../../rollout/run.ts";\n' }],
   "releases-in-one-place": [{ path: "hub/rollout/step.ts", text: 'isAtLeast(agent, "0.4.0");\n' }],
   "no-default-exports": [{ path: "agent/plan/plan.ts", text: "export default 1;\n" }],
   "no-barrels": [{ path: "agent/plan/index.ts", text: 'export * from "./plan.ts";\n' }],
@@ -82,12 +93,16 @@ describe("a violation", () => {
   });
 
   it.each([
-    ["a multi-line import", "agent/plan/plan.ts", 'import {\n  begin,\n  type Hold,\n} from "../hold/hold.ts";\n'],
+    [
+      "a multi-line import",
+      "agent/plan/plan.ts",
+      'import {\n  begin,\n  type Hold,\n} from "../features/hold/hold.ts";\n',
+    ],
     ["the wiring", "agent/plan/plan.ts", 'import type { Agent } from "../main.ts";\n'],
     ["a lazy import", "agent/plan/plan.ts", 'const late = () => import("../hub-link/report.ts");\n'],
     ["in the command line", "cli/build/file.ts", 'import { draft } from "../release/draft.ts";\n'],
     ["of a listed file", "cli/git/file.ts", 'import { HubClient } from "../hub-client.ts";\n'],
-    ["in shared", "shared/api/file.ts", 'import { ago } from "../texts/labels.ts";\n'],
+    ["in shared", "shared/contract/api/file.ts", 'import { ago } from "../../texts/labels.ts";\n'],
     ["in hub/rollout", "hub/rollout/facts/file.ts", 'import { begin } from "../gates/pass-gates.ts";\n'],
     ["a file outside of the modules", "agent/file.ts", "export const a = 1;\n"],
     ["a module that has no place yet", "agent/new-module/file.ts", "export const a = 1;\n"],
@@ -112,7 +127,10 @@ describe("a violation", () => {
       { path: "agent/plan/plan.ts", text: 'import { place } from "../store/store.ts";\n// Date.now() in words\n' },
       { path: "agent/main.ts", text: 'import { sqliteStore } from "./store/sqlite.ts";\n' },
       { path: "shared/render/render.ts", text: 'import { sha256Hex } from "../crypto/sha256.ts";\n' },
-      { path: "hub/ui/app.tsx", text: 'import type { FleetView } from "../../shared/api/fleet.ts";\n' },
+      {
+        path: "hub/features/ui/app.tsx",
+        text: 'import type { FleetView } from "../../../shared/contract/api/fleet.ts";\n',
+      },
     ];
     expect(breaches(allowed)).toEqual([]);
   });

@@ -1,4 +1,4 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { fieldsAt, isOurApply, managedFieldsEntries } from "../../shared/kubernetes/managed-fields.ts";
 import { KubeError } from "../kube/kube.ts";

@@ -1,4 +1,4 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { failurePolicyOf } from "../../shared/kubernetes/helm-releases.ts";
 import { FIELD_MANAGER, type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { isOurApply, managedFieldsEntries, withoutPaths } from "../../shared/kubernetes/managed-fields.ts";

@@ -1,4 +1,4 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { isJsonObject, type Json, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { ObjectPath } from "../../shared/kubernetes/managed-fields.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";

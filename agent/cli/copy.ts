@@ -6,7 +6,7 @@ export function copyCommand(program: Command): Command {
     .description("keep a copy of the site's versions and images on this node; the Pods skerry-copy run it")
     .argument("<folder>", "the data folder of the agent")
     .action(async (folder: string) => {
-      const { runCopy } = await import("../failover/open-copy.ts");
+      const { runCopy } = await import("../features/failover/open-copy.ts");
       await runCopy(folder);
     });
 }

@@ -1,8 +1,8 @@
-import type { RootDocument } from "../../shared/documents/root.ts";
+import type { RootDocument } from "../../shared/contract/documents/root.ts";
+import { describeProblem } from "../../shared/contract/messages/report.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { bad, type Finding, ok } from "../../shared/finding.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
-import { describeProblem } from "../../shared/messages/report.ts";
 import type { AgentConfig } from "../config.ts";
 import { SECRET } from "../identity/backup-secret.ts";
 import { readJoinFile } from "../join/read-config.ts";

@@ -7,8 +7,8 @@ import {
   SET_UP_FAILOVER,
   STATE_SECRET,
 } from "../../shared/kubernetes/agent-failover.ts";
-import { listCopies } from "../failover/copy-pods.ts";
-import { leftOutOf } from "../failover/state-secret.ts";
+import { listCopies } from "../features/failover/copy-pods.ts";
+import { leftOutOf } from "../features/failover/state-secret.ts";
 import { connect, type KubeSettings } from "../kube/connect.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { clusterNode, isPlaceForAgent } from "../observe/nodes.ts";

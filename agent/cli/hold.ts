@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { parseDuration } from "../../shared/documents/parse-duration.ts";
+import { parseDuration } from "../../shared/contract/documents/parse-duration.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { AgentConfig } from "../config.ts";
-import { holdFiles, readHoldRequests, releaseHold, writeHoldRequest } from "../hold/hold-files.ts";
+import { holdFiles, readHoldRequests, releaseHold, writeHoldRequest } from "../features/hold/hold-files.ts";
 import { sendApproval } from "../status/client.ts";
 import { configOption } from "./options.ts";
 

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import { parseDuration } from "../../shared/documents/parse-duration.ts";
+import { parseDuration } from "../../shared/contract/documents/parse-duration.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import type { AgentConfig } from "../config.ts";
 import { fetchStatus, requestPull } from "../status/client.ts";

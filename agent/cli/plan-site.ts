@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { compareVersionOrder, matchesAnyPattern } from "../../shared/contract/documents/schema-types.ts";
 import { parseAgeIdentity } from "../../shared/crypto/age-key.ts";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey } from "../../shared/crypto/ssh-public-key.ts";
-import { compareVersionOrder, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { DEPLOYMENT_VARIABLE } from "../../shared/kubernetes/agent-deployment.ts";
 import type { LiveView } from "../../shared/kubernetes/kube-object.ts";
@@ -12,7 +12,8 @@ import { systemClock } from "../../shared/process/system-clock.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { verifyAssignment } from "../../shared/verify/assignment.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
-import { type DryRunResult, dryRunBundle } from "../dry-run/dry-run-bundle.ts";
+import { type DryRunResult, dryRunBundle } from "../features/dry-run/dry-run-bundle.ts";
+import { decryptSecrets } from "../features/secrets/decrypt.ts";
 import type { Kube } from "../kube/kube.ts";
 import { siteFingerprinter } from "../observe/fingerprint.ts";
 import { LiveState } from "../observe/live-state.ts";
@@ -30,7 +31,6 @@ import {
   without,
 } from "../plan/ownership.ts";
 import { evaluate } from "../reconcile/evaluate.ts";
-import { decryptSecrets } from "../secrets/decrypt.ts";
 import { type BundleContent, RenderedBundleCache } from "../sources/rendered-bundles.ts";
 import { loadTrust, type Trust } from "../sources/trust.ts";
 import type { AgentStore, BundleState, Revision } from "../store/store.ts";

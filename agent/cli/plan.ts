@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
+import { diffLines } from "../../shared/contract/messages/diff.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
-import { diffLines } from "../../shared/messages/diff.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import type { Log } from "../../shared/ports.ts";
 import type { AgentConfig } from "../config.ts";
-import { buildDiff } from "../dry-run/diff.ts";
+import { buildDiff } from "../features/dry-run/diff.ts";
 import { connect } from "../kube/connect.ts";
 import { printable } from "../status/status.ts";
 import { readOnlySqliteStore } from "../store/sqlite.ts";

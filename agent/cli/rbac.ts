@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import type { Command } from "commander";
-import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
-import { ROOT_MAX_BYTES, type RootDocument, rootDocument } from "../../shared/documents/root.ts";
-import { validate } from "../../shared/documents/validate.ts";
+import { parseCanonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { ROOT_MAX_BYTES, type RootDocument, rootDocument } from "../../shared/contract/documents/root.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readLimitedFile } from "../../shared/files/file-size.ts";
 import type { Json, KubeObject } from "../../shared/kubernetes/kube-object.ts";

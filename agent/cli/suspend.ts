@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError } from "commander";
-import { parseDuration } from "../../shared/documents/parse-duration.ts";
-import { dnsLabel } from "../../shared/documents/schema-types.ts";
-import { writeLocalRequest } from "../operations/operation-files.ts";
+import { parseDuration } from "../../shared/contract/documents/parse-duration.ts";
+import { dnsLabel } from "../../shared/contract/documents/schema-types.ts";
+import { writeLocalRequest } from "../features/operations/operation-files.ts";
 import { configOption } from "./options.ts";
 
 type DataDirOf = (config: string) => string;

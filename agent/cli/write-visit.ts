@@ -1,12 +1,12 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { validate } from "../../shared/contract/documents/validate.ts";
+import { DRIVE_PATHS, driveAssignmentPath, type Visit, visit } from "../../shared/contract/messages/drive.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { validate } from "../../shared/documents/validate.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
-import { DRIVE_PATHS, driveAssignmentPath, type Visit, visit } from "../../shared/messages/drive.ts";
-import { adoptInPod, NO_ANSWER, type Outcome } from "../adopt/send-to-pod.ts";
+import { adoptInPod, NO_ANSWER, type Outcome } from "../features/adopt/send-to-pod.ts";
 import { requestVisit } from "../status/client.ts";
 import { hasFailed } from "../status/status.ts";
 import { resultText } from "../status/text.ts";

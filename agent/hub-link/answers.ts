@@ -1,8 +1,8 @@
+import type { Answer, Ask } from "../../shared/contract/messages/protocol.ts";
+import type { LogQuery, SiteLogs } from "../../shared/contract/messages/site-logs.ts";
+import type { SiteObjects } from "../../shared/contract/messages/site-objects.ts";
+import type { OperationRequest, OperationResult } from "../../shared/contract/messages/site-operation.ts";
 import { formatError } from "../../shared/errors.ts";
-import type { Answer, Ask } from "../../shared/messages/protocol.ts";
-import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
-import type { SiteObjects } from "../../shared/messages/site-objects.ts";
-import type { OperationRequest, OperationResult } from "../../shared/messages/site-operation.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";
 import type { AgentStore } from "../store/store.ts";

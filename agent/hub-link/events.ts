@@ -1,7 +1,7 @@
-import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp, shortenDigest } from "../../shared/contract/documents/schema-types.ts";
+import type { EventKind, NewEvent } from "../../shared/contract/messages/event.ts";
+import { isSettled } from "../../shared/contract/messages/report.ts";
 import { formatRef, groupKindOf, isJob } from "../../shared/kubernetes/kube-object.ts";
-import type { EventKind, NewEvent } from "../../shared/messages/event.ts";
-import { isSettled } from "../../shared/messages/report.ts";
 import { isHealing } from "../apply/apply-object.ts";
 import type { CompletedStep } from "../apply/execute-plan.ts";
 import { isPruning, isUnblocking } from "../plan/apply-plan.ts";

@@ -4,7 +4,7 @@ import {
   type FileRequest,
   readFileAnswer,
   USE_HTTPS,
-} from "../../shared/messages/mirror-file.ts";
+} from "../../shared/contract/messages/mirror-file.ts";
 import type { Clock } from "../../shared/ports.ts";
 
 /** A site waits just as long for a web server. */

@@ -1,5 +1,5 @@
-import type { AssignmentSet } from "../../shared/messages/assignment.ts";
-import type { Hello } from "../../shared/messages/protocol.ts";
+import type { AssignmentSet } from "../../shared/contract/messages/assignment.ts";
+import type { Hello } from "../../shared/contract/messages/protocol.ts";
 import type { AgentStore } from "../store/store.ts";
 
 export interface HelloInput {

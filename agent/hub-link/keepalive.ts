@@ -1,4 +1,4 @@
-import type { SiteNetwork, TransportName } from "../../shared/messages/site-network.ts";
+import type { SiteNetwork, TransportName } from "../../shared/contract/messages/site-network.ts";
 import type { Clock } from "../../shared/ports.ts";
 import {
   type IdleLimit,

@@ -1,6 +1,6 @@
-import type { FileAnswer, FileRequest } from "../../shared/messages/mirror-file.ts";
-import type { TopicKind } from "../../shared/messages/protocol.ts";
-import type { SiteNetwork } from "../../shared/messages/site-network.ts";
+import type { FileAnswer, FileRequest } from "../../shared/contract/messages/mirror-file.ts";
+import type { TopicKind } from "../../shared/contract/messages/protocol.ts";
+import type { SiteNetwork } from "../../shared/contract/messages/site-network.ts";
 
 /**
  * A connection to the broker that reconnects until `close` is called. `test/contract/bus` tests its

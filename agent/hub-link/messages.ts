@@ -1,8 +1,6 @@
-import { encodeFrame, type FrameFormat, openFrame, openUnsigned } from "../../shared/crypto/signed-message.ts";
-import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { validate } from "../../shared/documents/validate.ts";
-import { type SiteEvent } from "../../shared/messages/event.ts";
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
+import { type SiteEvent } from "../../shared/contract/messages/event.ts";
 import {
   type Ack,
   type Answer,
@@ -16,9 +14,11 @@ import {
   PACKET_MAX_BYTES,
   type TopicKind,
   topicOf,
-} from "../../shared/messages/protocol.ts";
-import { type TrustMessage, trustMessage } from "../../shared/messages/relayed-documents.ts";
-import type { Report } from "../../shared/messages/report.ts";
+} from "../../shared/contract/messages/protocol.ts";
+import { type TrustMessage, trustMessage } from "../../shared/contract/messages/relayed-documents.ts";
+import type { Report } from "../../shared/contract/messages/report.ts";
+import { encodeFrame, type FrameFormat, openFrame, openUnsigned } from "../../shared/crypto/signed-message.ts";
+import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import { roleSigners, type TrustedRoot } from "../../shared/verify/root.ts";
 
 export interface Sender {

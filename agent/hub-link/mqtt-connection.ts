@@ -1,9 +1,13 @@
 import { MqttClient, type Packet } from "mqtt";
 import { AppError, messageOf } from "../../shared/errors.ts";
-import "../../shared/messages/packet-numbers.ts";
-import { packetSizeLimit } from "../../shared/messages/packet-size-limit.ts";
-import { PACKET_MAX_BYTES, topicOf } from "../../shared/messages/protocol.ts";
-import { MAX_SETTINGS_TEXT, type SiteNetwork, type TransportName } from "../../shared/messages/site-network.ts";
+import "../../shared/contract/messages/packet-numbers.ts";
+import { packetSizeLimit } from "../../shared/contract/messages/packet-size-limit.ts";
+import { PACKET_MAX_BYTES, topicOf } from "../../shared/contract/messages/protocol.ts";
+import {
+  MAX_SETTINGS_TEXT,
+  type SiteNetwork,
+  type TransportName,
+} from "../../shared/contract/messages/site-network.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { KEEPALIVE_MAX_SECONDS, type Keepalive } from "./keepalive.ts";
 import { type Progress, progressOf } from "./next-route.ts";

@@ -1,5 +1,5 @@
+import type { TransportName } from "../../shared/contract/messages/site-network.ts";
 import { AppError } from "../../shared/errors.ts";
-import type { TransportName } from "../../shared/messages/site-network.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { Keepalive, type KeepaliveOptions } from "./keepalive.ts";
 import type { Link, LinkEvents } from "./link.ts";

@@ -1,4 +1,4 @@
-import type { TransportName } from "../../shared/messages/site-network.ts";
+import type { TransportName } from "../../shared/contract/messages/site-network.ts";
 
 /** Says how far an attempt came before it failed. */
 export type Progress =

@@ -1,7 +1,7 @@
+import { type RootDocument, webAddressOf } from "../../shared/contract/documents/root.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import { connectPassword } from "../../shared/crypto/connect-password.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
-import { type RootDocument, webAddressOf } from "../../shared/documents/root.ts";
-import { durationMs } from "../../shared/documents/schema-types.ts";
 import type { Clock, Log, Random } from "../../shared/ports.ts";
 import type { AgentConfig } from "../config.ts";
 import type { SiteConnector } from "../network/site-connector.ts";

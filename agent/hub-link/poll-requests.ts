@@ -1,10 +1,6 @@
 import { Agent, type ClientRequest, type IncomingMessage, request } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { AppError } from "../../shared/errors.ts";
-import type { OpenConnection } from "../../shared/http/connect.ts";
-import { forFirstRequest } from "../../shared/http/for-first-request.ts";
-import { USER_AGENT } from "../../shared/http/user-agent.ts";
 import {
   CHUNK_MAX_BYTES,
   encodeHead,
@@ -13,7 +9,11 @@ import {
   type PollStep,
   STREAM_GONE,
   UNUSED_CONNECTION_MS,
-} from "../../shared/messages/polled-stream.ts";
+} from "../../shared/contract/messages/polled-stream.ts";
+import { AppError } from "../../shared/errors.ts";
+import type { OpenConnection } from "../../shared/http/connect.ts";
+import { forFirstRequest } from "../../shared/http/for-first-request.ts";
+import { USER_AGENT } from "../../shared/http/user-agent.ts";
 import type { Keepalive } from "./keepalive.ts";
 
 export interface PolledEndpoint {

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { Duplex } from "node:stream";
+import { CHUNK_MAX_BYTES, TOKEN_BYTES } from "../../shared/contract/messages/polled-stream.ts";
 import type { OpenConnection } from "../../shared/http/connect.ts";
-import { CHUNK_MAX_BYTES, TOKEN_BYTES } from "../../shared/messages/polled-stream.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { Keepalive } from "./keepalive.ts";
 import { type PolledEndpoint, PollRequests } from "./poll-requests.ts";

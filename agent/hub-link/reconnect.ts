@@ -1,7 +1,7 @@
+import { USE_HTTPS } from "../../shared/contract/messages/mirror-file.ts";
+import { PACKET_MAX_BYTES, parseTopic, type TopicKind, topicOf } from "../../shared/contract/messages/protocol.ts";
+import type { SiteNetwork } from "../../shared/contract/messages/site-network.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
-import { USE_HTTPS } from "../../shared/messages/mirror-file.ts";
-import { PACKET_MAX_BYTES, parseTopic, type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
-import type { SiteNetwork } from "../../shared/messages/site-network.ts";
 import type { Clock, Random } from "../../shared/ports.ts";
 import { nextDelay, type ReconnectDelays, TAKEOVER_MS, TAKEOVER_ROUND_MS, takeoverDelay } from "./backoff.ts";
 import { FileRequests } from "./file-requests.ts";

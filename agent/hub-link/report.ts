@@ -1,11 +1,14 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
-import type { ErrorCode } from "../../shared/errors.ts";
-import { type BlockedVersion, type BlockReason, cutWaitingText } from "../../shared/messages/blocked.ts";
-import { haveSameTotals, type ReportedCrashes } from "../../shared/messages/crashes.ts";
-import { FACT_MAX_LENGTH } from "../../shared/messages/facts.ts";
-import { KEPT_NAME_MAX_LENGTH, type KeptObject, MAX_KEPT_OBJECTS } from "../../shared/messages/kept-objects.ts";
-import { LOSS_TEXT_MAX_LENGTH, type Loss } from "../../shared/messages/losses.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { formatTimestamp, shortenDigest } from "../../shared/contract/documents/schema-types.ts";
+import { type BlockedVersion, type BlockReason, cutWaitingText } from "../../shared/contract/messages/blocked.ts";
+import { haveSameTotals, type ReportedCrashes } from "../../shared/contract/messages/crashes.ts";
+import { FACT_MAX_LENGTH } from "../../shared/contract/messages/facts.ts";
+import {
+  KEPT_NAME_MAX_LENGTH,
+  type KeptObject,
+  MAX_KEPT_OBJECTS,
+} from "../../shared/contract/messages/kept-objects.ts";
+import { LOSS_TEXT_MAX_LENGTH, type Loss } from "../../shared/contract/messages/losses.ts";
 import {
   type AgentProblem,
   type BundleFlag,
@@ -20,10 +23,11 @@ import {
   type Report,
   type ReportedImages,
   type ReportItem,
-} from "../../shared/messages/report.ts";
-import { MAX_SCALED_WORKLOADS, type ScaledWorkload } from "../../shared/messages/scaled-workloads.ts";
-import { MAX_SUSPENSIONS, type ReportedSuspension } from "../../shared/messages/suspension.ts";
-import type { ImageState } from "../images/image-state.ts";
+} from "../../shared/contract/messages/report.ts";
+import { MAX_SCALED_WORKLOADS, type ScaledWorkload } from "../../shared/contract/messages/scaled-workloads.ts";
+import { MAX_SUSPENSIONS, type ReportedSuspension } from "../../shared/contract/messages/suspension.ts";
+import type { ErrorCode } from "../../shared/errors.ts";
+import type { ImageState } from "../features/images/image-state.ts";
 import type { HealthSummary } from "../observe/observe-object.ts";
 import type { WaitingObject } from "../plan/apply-plan.ts";
 import type { BundleState, VersionMarks } from "../store/store.ts";

@@ -1,4 +1,3 @@
-import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import {
   MAX_PODS,
   OBJECT_TEXT_MAX_LENGTH,
@@ -6,7 +5,8 @@ import {
   type SiteObject,
   type SiteObjects,
   type SitePod,
-} from "../../shared/messages/site-objects.ts";
+} from "../../shared/contract/messages/site-objects.ts";
+import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import type { ApplyPlan } from "../plan/apply-plan.ts";
 import { type WorkloadPods, workloadNamespace } from "./workload-pods.ts";
 

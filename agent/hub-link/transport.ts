@@ -2,12 +2,12 @@ import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { WebSocket as WebSocketType } from "ws";
+import { FILES_HEADER } from "../../shared/contract/messages/mirror-file.ts";
+import { ISSUER_MAX_LENGTH, PACKET_MAX_BYTES, WEB_SOCKET_ALPN } from "../../shared/contract/messages/protocol.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type Connector, connectorOf } from "../../shared/http/connect.ts";
 import { forFirstRequest } from "../../shared/http/for-first-request.ts";
 import { USER_AGENT } from "../../shared/http/user-agent.ts";
-import { FILES_HEADER } from "../../shared/messages/mirror-file.ts";
-import { ISSUER_MAX_LENGTH, PACKET_MAX_BYTES, WEB_SOCKET_ALPN } from "../../shared/messages/protocol.ts";
 import type { Keepalive } from "./keepalive.ts";
 
 /** The byte stream to the hub. */

@@ -1,4 +1,4 @@
-import { asWaitingOn, type BlockReason } from "../../shared/messages/blocked.ts";
+import { asWaitingOn, type BlockReason } from "../../shared/contract/messages/blocked.ts";
 import type { HealthSummary } from "../observe/observe-object.ts";
 import { type ApplyPlan, describeWaiting, isKept } from "../plan/apply-plan.ts";
 import type { Blocked } from "../target/blocked.ts";

@@ -1,6 +1,6 @@
+import type { SitePod } from "../../shared/contract/messages/site-objects.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { DownNode } from "../../shared/kubernetes/kube-object.ts";
-import type { SitePod } from "../../shared/messages/site-objects.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import { eachObject } from "../kube/each-object.ts";

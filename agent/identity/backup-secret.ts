@@ -1,15 +1,15 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { V1Secret } from "@kubernetes/client-node";
 import * as z from "zod/mini";
+import { canonicalJson, parseCanonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { dnsLabel, siteId, versionOrder } from "../../shared/contract/documents/schema-types.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
+import { trustMessage } from "../../shared/contract/messages/relayed-documents.ts";
 import { parseAgeIdentity } from "../../shared/crypto/age-key.ts";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
-import { canonicalJson, parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
-import { dnsLabel, siteId, versionOrder } from "../../shared/documents/schema-types.ts";
-import { validate } from "../../shared/documents/validate.ts";
 import { formatError } from "../../shared/errors.ts";
 import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import { isJsonObject, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
-import { trustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { BackupReading, SiteBackup } from "./site-backup.ts";
 
 export const SECRET = { apiVersion: "v1", kind: "Secret", namespace: "skerry-system", name: "skerry-site" };

@@ -1,7 +1,7 @@
 import { type Backoff, backoffMs } from "../../shared/backoff.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import { type TrustMessage, toRelay } from "../../shared/contract/messages/relayed-documents.ts";
 import { AppError, type ErrorCode, formatError } from "../../shared/errors.ts";
-import { type TrustMessage, toRelay } from "../../shared/messages/relayed-documents.ts";
 import type { Clock, Journal, Log } from "../../shared/ports.ts";
 import { KubeError, type KubeErrorClass } from "../kube/kube.ts";
 import type { AgentStore } from "../store/store.ts";

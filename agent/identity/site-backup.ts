@@ -1,6 +1,6 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
-import type { RelayedDocument } from "../../shared/messages/relayed-documents.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import type { RelayedDocument } from "../../shared/contract/messages/relayed-documents.ts";
 import type { VersionMarks } from "../store/store.ts";
 
 /**

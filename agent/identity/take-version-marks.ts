@@ -1,4 +1,4 @@
-import type { NewEvent } from "../../shared/messages/event.ts";
+import type { NewEvent } from "../../shared/contract/messages/event.ts";
 import type { AgentStore, VersionMarks } from "../store/store.ts";
 import { isHigher } from "./site-backup.ts";
 

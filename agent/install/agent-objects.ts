@@ -10,9 +10,9 @@ import type {
   V1ServicePort,
   V1Toleration,
 } from "@kubernetes/client-node";
+import { canonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { AGENT_NAMESPACE, type AgentRights } from "../../shared/contract/documents/root.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { canonicalJson } from "../../shared/documents/canonical-json.ts";
-import { AGENT_NAMESPACE, type AgentRights } from "../../shared/documents/root.ts";
 import {
   AGENT_CONTAINER,
   agentDeployment,

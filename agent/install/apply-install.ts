@@ -1,8 +1,8 @@
 import { AppError } from "../../shared/errors.ts";
 import { formatRef, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
+import { ACTING_LEASE, readActingLease, writeActingLease } from "../features/upgrade/acting-lease.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
-import { ACTING_LEASE, readActingLease, writeActingLease } from "../upgrade/acting-lease.ts";
 import { claimObject } from "./agent-objects.ts";
 import type { InstallPlan } from "./plan-install.ts";
 import { pause, pollUntil } from "./poll.ts";

@@ -1,4 +1,4 @@
-import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
+import { AGENT_NAMESPACE } from "../../shared/contract/documents/root.ts";
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { type KubeObject, type ObjectRef, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";

@@ -12,7 +12,7 @@ import type {
   V1RoleBinding,
   V1Toleration,
 } from "@kubernetes/client-node";
-import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
+import { AGENT_NAMESPACE } from "../../shared/contract/documents/root.ts";
 import { AGENT_CONTAINER, PRESSURE_TOLERATIONS, SELINUX_LEVEL } from "../../shared/kubernetes/agent-deployment.ts";
 import {
   COPY_NAME,

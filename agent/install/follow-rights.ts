@@ -1,5 +1,5 @@
 import type { V1ClusterRole, V1ClusterRoleBinding, V1PolicyRule } from "@kubernetes/client-node";
-import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
+import { AGENT_NAMESPACE } from "../../shared/contract/documents/root.ts";
 import type { AsJson } from "../../shared/kubernetes/api-types.ts";
 import { formatRef, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Kube } from "../kube/kube.ts";

@@ -1,8 +1,8 @@
 import type { V1Secret } from "@kubernetes/client-node";
-import { webAddressOf } from "../../shared/documents/root.ts";
+import { webAddressOf } from "../../shared/contract/documents/root.ts";
+import { fromRelay } from "../../shared/contract/messages/relayed-documents.ts";
 import type { AsJson } from "../../shared/kubernetes/api-types.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
-import { fromRelay } from "../../shared/messages/relayed-documents.ts";
 import { parseRoot } from "../../shared/verify/root.ts";
 import { HUB_ANNOTATION, ownerOf, parseSecret, SECRET } from "../identity/backup-secret.ts";
 import type { BackupReading } from "../identity/site-backup.ts";

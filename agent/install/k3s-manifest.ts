@@ -9,7 +9,7 @@ import type {
   V1Volume,
   V1VolumeMount,
 } from "@kubernetes/client-node";
-import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
+import { AGENT_NAMESPACE } from "../../shared/contract/documents/root.ts";
 import { AGENT_CONTAINER } from "../../shared/kubernetes/agent-deployment.ts";
 import type { AsJson, Container, Metadata, PodSpec } from "../../shared/kubernetes/api-types.ts";
 import type { KubeObject, ObjectRef } from "../../shared/kubernetes/kube-object.ts";

@@ -1,8 +1,8 @@
 /** The network settings of an installation are environment variables of the agent's Pod. */
 import type { V1ConfigMap, V1Secret } from "@kubernetes/client-node";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { describeSettings, type NetworkSettings, NONE } from "../../shared/documents/network-settings.ts";
-import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { describeSettings, type NetworkSettings, NONE } from "../../shared/contract/documents/network-settings.ts";
+import { AGENT_NAMESPACE } from "../../shared/contract/documents/root.ts";
 import type { ProxyEnv } from "../../shared/http/proxy.ts";
 import { PROXY_OBJECTS } from "../../shared/kubernetes/agent-deployment.ts";
 import type { AsJson } from "../../shared/kubernetes/api-types.ts";

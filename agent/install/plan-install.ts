@@ -4,7 +4,7 @@ import type {
   V1PersistentVolumeSpec,
   V1VolumeNodeAffinity,
 } from "@kubernetes/client-node";
-import type { AgentRights } from "../../shared/documents/root.ts";
+import type { AgentRights } from "../../shared/contract/documents/root.ts";
 import type { AsJson, PodSpec } from "../../shared/kubernetes/api-types.ts";
 import {
   formatRef,

@@ -1,13 +1,13 @@
 import * as z from "zod/mini";
-import { AGENT_NAMESPACE, AGENT_RIGHTS } from "../../shared/documents/root.ts";
-import { dnsLabel, siteId, userSha256 } from "../../shared/documents/schema-types.ts";
+import { AGENT_NAMESPACE, AGENT_RIGHTS } from "../../shared/contract/documents/root.ts";
+import { dnsLabel, siteId, userSha256 } from "../../shared/contract/documents/schema-types.ts";
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { formatRef, type JsonObject, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { readYamlDocuments } from "../../shared/yaml/yaml-documents.ts";
+import { readActingLease } from "../features/upgrade/acting-lease.ts";
 import { ownerOf, SECRET } from "../identity/backup-secret.ts";
 import type { Kube } from "../kube/kube.ts";
-import { readActingLease } from "../upgrade/acting-lease.ts";
 import { AGENT_NAME, RIGHTS_ANNOTATION } from "./agent-objects.ts";
 import { networkIn } from "./network-objects.ts";
 import type { Present } from "./plan-install.ts";

@@ -5,11 +5,11 @@ import { FAILOVER, FAILOVER_VARIABLE, NO_AGENT_LABEL, STATE_SECRET } from "../..
 import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
-import { readFailoverLease, writeFailoverLease } from "../failover/failover-lease.ts";
-import { RELEASED } from "../failover/lease-rules.ts";
+import { readFailoverLease, writeFailoverLease } from "../features/failover/failover-lease.ts";
+import { RELEASED } from "../features/failover/lease-rules.ts";
+import { readActingLease } from "../features/upgrade/acting-lease.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { type ClusterNode, clusterNode, isPlaceForAgent, mayRunOn } from "../observe/nodes.ts";
-import { readActingLease } from "../upgrade/acting-lease.ts";
 import { AGENT_NAME, claimObject } from "./agent-objects.ts";
 import { applyObjects, removeObject } from "./apply-install.ts";
 import {

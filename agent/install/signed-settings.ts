@@ -1,5 +1,5 @@
+import type { NetworkSettings } from "../../shared/contract/documents/network-settings.ts";
 import { parseAgeIdentity } from "../../shared/crypto/age-key.ts";
-import type { NetworkSettings } from "../../shared/documents/network-settings.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { ownerOf, parseSecret } from "../identity/backup-secret.ts";
 import { parseHistory, unsealSettings } from "../network/settings-history.ts";

@@ -1,7 +1,7 @@
+import { webAddressOf } from "../../shared/contract/documents/root.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { siteAuthorization } from "../../shared/crypto/site-login.ts";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
-import { webAddressOf } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Connector } from "../../shared/http/connect.ts";
 import { recordBranch, type Source } from "../../shared/source/source.ts";

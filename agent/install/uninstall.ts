@@ -1,7 +1,7 @@
-import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
+import { AGENT_NAMESPACE } from "../../shared/contract/documents/root.ts";
 import { formatRef, type ObjectRef, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
-import { HOLDER_LABEL } from "../images/holder-pod.ts";
+import { HOLDER_LABEL } from "../features/images/holder-pod.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 import { removeObject } from "./apply-install.ts";

@@ -1,8 +1,8 @@
-import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
-import { SITE_MAX_BYTES, siteRecord } from "../../shared/documents/site-record.ts";
-import { validate } from "../../shared/documents/validate.ts";
+import { parseCanonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { SITE_MAX_BYTES, siteRecord } from "../../shared/contract/documents/site-record.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
+import { fromRelay, type TrustMessage } from "../../shared/contract/messages/relayed-documents.ts";
 import { AppError } from "../../shared/errors.ts";
-import { fromRelay, type TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { type AcceptedRoot, extendRootChain } from "../../shared/verify/root-chain.ts";
 import { type VerifiedSiteRecord, verifyOwnSiteRecord } from "../../shared/verify/site-record.ts";

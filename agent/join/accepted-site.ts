@@ -1,8 +1,8 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { dnsLabel, sha256, siteId } from "../../shared/documents/schema-types.ts";
-import { validate } from "../../shared/documents/validate.ts";
+import { dnsLabel, sha256, siteId } from "../../shared/contract/documents/schema-types.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 

@@ -1,8 +1,8 @@
 import * as z from "zod/mini";
+import { type JoinRequest, joinAnswer } from "../../shared/contract/messages/join.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type HttpClient, readBody } from "../../shared/http/http-client.ts";
 import { askToAllow } from "../../shared/http/proxy.ts";
-import { type JoinRequest, joinAnswer } from "../../shared/messages/join.ts";
 
 /** The answer contains the roots, the site record and the head, with their signatures. */
 const ANSWER_MAX_BYTES = 32 * 1024 * 1024;

@@ -1,7 +1,7 @@
 import { join } from "node:path";
+import { type TrustMessage, toRelay } from "../../shared/contract/messages/relayed-documents.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
-import { type TrustMessage, toRelay } from "../../shared/messages/relayed-documents.ts";
 import type { Source } from "../../shared/source/source.ts";
 
 /**

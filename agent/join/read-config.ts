@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { agentConfig, partialAgentConfig } from "../../shared/config/agent-config.ts";
-import { type JoinFile, joinFile } from "../../shared/documents/join-file.ts";
-import { validate } from "../../shared/documents/validate.ts";
+import { type JoinFile, joinFile } from "../../shared/contract/documents/join-file.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { resolveConfigPath } from "../../shared/files/config-path.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";

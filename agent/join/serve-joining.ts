@@ -1,8 +1,8 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { VERSION } from "../../shared/version.ts";
-import { adoptRequestDir, onRequestChange, readRequest } from "../adopt/request-files.ts";
-import { holdFiles, releaseHold, writeHoldRequest } from "../hold/hold-files.ts";
+import { adoptRequestDir, onRequestChange, readRequest } from "../features/adopt/request-files.ts";
+import { holdFiles, releaseHold, writeHoldRequest } from "../features/hold/hold-files.ts";
 import { socketPath } from "../status/client.ts";
 import { newCounters } from "../status/counters.ts";
 import { metricsText } from "../status/metrics.ts";

@@ -1,5 +1,5 @@
 /** These functions say whether an update can make the API server refuse Pods, and which ones. */
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import {
   apiGroupOf,
   groupKindOf,

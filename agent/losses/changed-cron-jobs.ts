@@ -2,7 +2,7 @@
  * Other workloads turn unhealthy if their Pods cannot start. A CronJob may have no run until the
  * rollout is over, so the site checks what its next Pod will need.
  */
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { formatRef, identityOf, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { offersOf, secretsMadeBy } from "../../shared/render/losses.ts";
 import { isCronJob } from "../observe/observe-pod.ts";

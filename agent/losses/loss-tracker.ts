@@ -1,7 +1,7 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { distinctLosses, type Loss, MAX_LOSSES } from "../../shared/contract/messages/losses.ts";
+import { isSettled } from "../../shared/contract/messages/report.ts";
 import { formatRef, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
-import { distinctLosses, type Loss, MAX_LOSSES } from "../../shared/messages/losses.ts";
-import { isSettled } from "../../shared/messages/report.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { mountedClaims } from "../../shared/render/losses.ts";
 import type { EventDraft } from "../hub-link/events.ts";

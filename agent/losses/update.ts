@@ -1,6 +1,6 @@
+import type { Loss } from "../../shared/contract/messages/losses.ts";
 import { installsRelease, isOfRelease, releaseOf } from "../../shared/kubernetes/helm-releases.ts";
 import { formatRef, identityOf, isJob, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
-import type { Loss } from "../../shared/messages/losses.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import { isKept, type WaitingObject } from "../plan/apply-plan.ts";
 import { nameInBundle } from "./live-cluster.ts";

@@ -1,5 +1,5 @@
 /** Converts between network settings and the environment variables in which a Pod gets them. */
-import { type NetworkSettings, NONE } from "../../shared/documents/network-settings.ts";
+import { type NetworkSettings, NONE } from "../../shared/contract/documents/network-settings.ts";
 import type { ProxyEnv } from "../../shared/http/proxy.ts";
 import type { AgentConfig } from "../config.ts";
 

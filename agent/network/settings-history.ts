@@ -2,8 +2,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { type AgeIdentity, parseAgeIdentity } from "../../shared/crypto/age-key.ts";
-import { openValue } from "../../shared/crypto/sealed-value.ts";
 import {
   AS_INSTALLED,
   isNetworkSetting,
@@ -13,9 +11,11 @@ import {
   SETTING_NAMES,
   settingProblem,
   settingsId,
-} from "../../shared/documents/network-settings.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import { sealedValue, sealedValuesOf } from "../../shared/documents/site-secrets.ts";
+} from "../../shared/contract/documents/network-settings.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import { sealedValue, sealedValuesOf } from "../../shared/contract/documents/site-secrets.ts";
+import { type AgeIdentity, parseAgeIdentity } from "../../shared/crypto/age-key.ts";
+import { openValue } from "../../shared/crypto/sealed-value.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readHistoryText } from "./history-file.ts";
 

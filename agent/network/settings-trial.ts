@@ -1,8 +1,12 @@
 import { backoffMs } from "../../shared/backoff.ts";
-import { describeSettings, type NetworkSettings, settingsId } from "../../shared/documents/network-settings.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import {
+  describeSettings,
+  type NetworkSettings,
+  settingsId,
+} from "../../shared/contract/documents/network-settings.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import { MAX_SETTINGS_TEXT, type SettingsReport } from "../../shared/contract/messages/site-network.ts";
 import { messageOf } from "../../shared/errors.ts";
-import { MAX_SETTINGS_TEXT, type SettingsReport } from "../../shared/messages/site-network.ts";
 import type { Clock, Log, Random } from "../../shared/ports.ts";
 import {
   alternatives,

@@ -1,7 +1,7 @@
 /** Every connection from the agent to a server outside its cluster is opened here. */
 
 import { DEFAULT_KEEPALIVE } from "../../shared/config/agent-config.ts";
-import { type NetworkSettings, NONE } from "../../shared/documents/network-settings.ts";
+import { type NetworkSettings, NONE } from "../../shared/contract/documents/network-settings.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import { followFiles } from "../../shared/files/follow-files.ts";
 import { type ConnectOptions, type Connector, connectThrough, type OpenConnection } from "../../shared/http/connect.ts";

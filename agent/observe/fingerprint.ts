@@ -1,5 +1,5 @@
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
 import { hmacSha256 } from "../../shared/crypto/sha256.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import { FIELD_MANAGER, type Fingerprint, type Json, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { appliedFields, projectFields, withoutPaths } from "../../shared/kubernetes/managed-fields.ts";
 import { manualEdits } from "../../shared/kubernetes/manual-edits.ts";

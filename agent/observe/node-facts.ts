@@ -1,11 +1,4 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import {
-  type Json,
-  type JsonObject,
-  type KubeObject,
-  objectAt,
-  objectsAt,
-} from "../../shared/kubernetes/kube-object.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import {
   DISK_STEPS,
   FACT_MAX_LENGTH,
@@ -16,7 +9,14 @@ import {
   type NodeFacts,
   PRESSURES,
   type SiteFacts,
-} from "../../shared/messages/facts.ts";
+} from "../../shared/contract/messages/facts.ts";
+import {
+  type Json,
+  type JsonObject,
+  type KubeObject,
+  objectAt,
+  objectsAt,
+} from "../../shared/kubernetes/kube-object.ts";
 import type { Validity } from "../kube/kube.ts";
 import { condition, isTrue, numberAt } from "./conditions.ts";
 

@@ -1,5 +1,5 @@
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import {
   formatRef,
   groupKindOf,

@@ -1,3 +1,4 @@
+import { POD_REASON_MAX_LENGTH, type SitePod } from "../../shared/contract/messages/site-objects.ts";
 import {
   type DownNode,
   type JsonObject,
@@ -5,7 +6,6 @@ import {
   objectAt,
   objectsAt,
 } from "../../shared/kubernetes/kube-object.ts";
-import { POD_REASON_MAX_LENGTH, type SitePod } from "../../shared/messages/site-objects.ts";
 import { condition, numberAt } from "./conditions.ts";
 import { pod as podHealth, STARTING } from "./health-workloads.ts";
 import { containerStatuses } from "./pod-problem.ts";

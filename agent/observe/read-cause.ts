@@ -1,4 +1,4 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type KubeObject, type ObservedPod, objectAt, type PodProblem } from "../../shared/kubernetes/kube-object.ts";
 import { plainText } from "../../shared/plain-text.ts";

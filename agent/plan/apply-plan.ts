@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import type { Fingerprint, KubeObject, LiveView, ObjectRef } from "../../shared/kubernetes/kube-object.ts";
 import type { ObjectPath } from "../../shared/kubernetes/managed-fields.ts";

@@ -2,8 +2,8 @@
  * A rollback must know what the updates before it have found and done in the cluster. The site
  * keeps that in the state of the bundle, where an older agent on the same database ignores it.
  */
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import { identityOf, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { BundleState, InventoryRow, Takeover } from "../store/store.ts";

@@ -1,5 +1,6 @@
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import type { ScaledWorkload } from "../../shared/contract/messages/scaled-workloads.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import {
   formatRef,
   identityOf,
@@ -9,7 +10,6 @@ import {
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import { replicasIn, setsReplicas } from "../../shared/kubernetes/replicas.ts";
-import type { ScaledWorkload } from "../../shared/messages/scaled-workloads.ts";
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
 import { hasPods } from "../observe/observe-pod.ts";
 

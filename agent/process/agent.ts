@@ -1,42 +1,42 @@
 import { randomBytes } from "node:crypto";
+import { durationMs, formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import { descriptionOf } from "../../shared/contract/documents/site-details.ts";
+import type { AssignmentSet } from "../../shared/contract/messages/assignment.ts";
+import { isActionRequest } from "../../shared/contract/messages/site-operation.ts";
 import { abbreviationWarning } from "../../shared/cron.ts";
-import { durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
-import { descriptionOf } from "../../shared/documents/site-details.ts";
 import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
-import type { AssignmentSet } from "../../shared/messages/assignment.ts";
-import { isActionRequest } from "../../shared/messages/site-operation.ts";
 import { ClockSync } from "../../shared/process/clock-sync.ts";
 import { VERSION } from "../../shared/version.ts";
-import type { ActionRunner } from "../actions/action-runner.ts";
-import { adoptionOutlook } from "../adopt/adoption-outlook.ts";
-import { adoptRequestDir } from "../adopt/request-files.ts";
-import { watchAdoptRequests } from "../adopt/request-watcher.ts";
 import type { AgentConfig } from "../config.ts";
-import { CrashCounter } from "../crashes/crash-counter.ts";
-import { crashFile } from "../crashes/crash-file.ts";
-import { CrashFinder } from "../crashes/crash-finder.ts";
-import { podOwnerOf } from "../crashes/crash-owners.ts";
-import { holdFiles, releaseHold, writeHoldRequest } from "../hold/hold-files.ts";
-import { openHoldTracker } from "../hold/hold-tracker.ts";
+import type { ActionRunner } from "../features/actions/action-runner.ts";
+import { adoptionOutlook } from "../features/adopt/adoption-outlook.ts";
+import { adoptRequestDir } from "../features/adopt/request-files.ts";
+import { watchAdoptRequests } from "../features/adopt/request-watcher.ts";
+import { CrashCounter } from "../features/crashes/crash-counter.ts";
+import { crashFile } from "../features/crashes/crash-file.ts";
+import { CrashFinder } from "../features/crashes/crash-finder.ts";
+import { podOwnerOf } from "../features/crashes/crash-owners.ts";
+import { holdFiles, releaseHold, writeHoldRequest } from "../features/hold/hold-files.ts";
+import { openHoldTracker } from "../features/hold/hold-tracker.ts";
+import { ImageKeeper } from "../features/images/image-keeper.ts";
+import { ImageLoop } from "../features/images/image-loop.ts";
+import { RegistryProbe } from "../features/images/registry-probe.ts";
+import { SiteMirror } from "../features/images/site-mirror.ts";
+import { logSourceOf } from "../features/logs/log-source.ts";
+import { readLogs } from "../features/logs/read-logs.ts";
+import { operableBundleOf } from "../features/operations/operable-bundles.ts";
+import { operationFiles, watchLocalRequests } from "../features/operations/operation-files.ts";
+import { OperationTracker } from "../features/operations/operation-tracker.ts";
+import { repairSite } from "../features/repair/repair-site.ts";
+import { decryptSecrets } from "../features/secrets/decrypt.ts";
 import { HubSession } from "../hub-link/hub-session.ts";
 import { siteObjects, workloadNamespaces } from "../hub-link/site-objects.ts";
 import { listWorkloadPods } from "../hub-link/workload-pods.ts";
 import { BackupSync } from "../identity/backup-sync.ts";
-import { ImageKeeper } from "../images/image-keeper.ts";
-import { ImageLoop } from "../images/image-loop.ts";
-import { RegistryProbe } from "../images/registry-probe.ts";
-import { SiteMirror } from "../images/site-mirror.ts";
-import { logSourceOf } from "../logs/log-source.ts";
-import { readLogs } from "../logs/read-logs.ts";
 import { siteFingerprinter } from "../observe/fingerprint.ts";
 import { LiveState } from "../observe/live-state.ts";
-import { operableBundleOf } from "../operations/operable-bundles.ts";
-import { operationFiles, watchLocalRequests } from "../operations/operation-files.ts";
-import { OperationTracker } from "../operations/operation-tracker.ts";
 import { ReconcileLoop } from "../reconcile/loop.ts";
-import { repairSite } from "../repair/repair-site.ts";
 import { RootFollower } from "../rights/follow-root.ts";
-import { decryptSecrets } from "../secrets/decrypt.ts";
 import { neededDigests } from "../sources/needed-content.ts";
 import { Puller } from "../sources/puller.ts";
 import { loadTrust, type SiteIdentity, type Trust } from "../sources/trust.ts";
@@ -360,7 +360,7 @@ export class Agent {
 
   /** Most agents never run an action, so this code is loaded at its first use. */
   private actionRunner(): Promise<ActionRunner> {
-    this.actions ??= import("../actions/action-runner.ts").then(
+    this.actions ??= import("../features/actions/action-runner.ts").then(
       (loaded) => new loaded.ActionRunner({ ...this.operationDeps(), dataDir: this.config.dataDir }),
     );
     return this.actions;

@@ -1,4 +1,4 @@
-import { durationMs } from "../../shared/documents/schema-types.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import type { HubSession } from "../hub-link/hub-session.ts";
 import type { ReconcileLoop } from "../reconcile/loop.ts";
 import { storedManifest } from "../sources/stored-manifest.ts";

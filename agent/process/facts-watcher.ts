@@ -1,8 +1,8 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteFacts } from "../../shared/contract/messages/facts.ts";
 import { formatError } from "../../shared/errors.ts";
 import { type DownNode, type JsonObject, type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
-import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";
 import { type Kube, KubeError, type Rights, type Servers, type Validity, type WatchEvent } from "../kube/kube.ts";

@@ -1,10 +1,10 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { hubWebAddress } from "../../shared/documents/join-file.ts";
-import { webAddressOf } from "../../shared/documents/root.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { hubWebAddress } from "../../shared/contract/documents/join-file.ts";
+import { webAddressOf } from "../../shared/contract/documents/root.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { FileAnswer, FileRequest } from "../../shared/contract/messages/mirror-file.ts";
+import type { TrustMessage } from "../../shared/contract/messages/relayed-documents.ts";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
-import type { FileAnswer, FileRequest } from "../../shared/messages/mirror-file.ts";
-import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { AgentConfig } from "../config.ts";
 import type { HubSession } from "../hub-link/hub-session.ts";
 import { HubSilence } from "../hub-link/hub-silence.ts";

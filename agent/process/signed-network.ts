@@ -1,12 +1,12 @@
 import { join } from "node:path";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { NETWORK_BUNDLE, settingsId } from "../../shared/documents/network-settings.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import { sealedValuesOf } from "../../shared/documents/site-secrets.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { NETWORK_BUNDLE, settingsId } from "../../shared/contract/documents/network-settings.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import { sealedValuesOf } from "../../shared/contract/documents/site-secrets.ts";
+import type { SettingsReport } from "../../shared/contract/messages/site-network.ts";
 import { messageOf } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
-import type { SettingsReport } from "../../shared/messages/site-network.ts";
 import { HISTORY_FILE, readHistoryText } from "../network/history-file.ts";
 import type { SettingsTrial } from "../network/settings-trial.ts";
 import type { TrialParts } from "./start-settings-trial.ts";

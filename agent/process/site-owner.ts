@@ -1,8 +1,8 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { OwnerSettings } from "../../shared/messages/owner.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { OwnerSettings } from "../../shared/contract/messages/owner.ts";
 import type { Clock } from "../../shared/ports.ts";
-import { Approvals } from "../hold/approvals.ts";
-import { oneLine } from "../hold/hold-files.ts";
+import { Approvals } from "../features/hold/approvals.ts";
+import { oneLine } from "../features/hold/hold-files.ts";
 import type { Upcoming } from "../reconcile/waiting-updates.ts";
 import type { ApprovalAnswer, ApprovalRequest } from "../status/status.ts";
 import type { AgentStore } from "../store/store.ts";

@@ -1,4 +1,4 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { BUILT_AT } from "../../shared/process/built-at.ts";

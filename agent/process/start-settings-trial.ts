@@ -1,6 +1,6 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { NetworkSettings } from "../../shared/documents/network-settings.ts";
-import { durationMs } from "../../shared/documents/schema-types.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import type { NetworkSettings } from "../../shared/contract/documents/network-settings.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
 import { splitCredentials } from "../../shared/http/source-address.ts";
 import type { AgentConfig } from "../config.ts";

@@ -1,10 +1,10 @@
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import type { WantedImages } from "../features/images/image-keeper.ts";
+import type { ImageLoop } from "../features/images/image-loop.ts";
+import { type ImageState, isMissing, PRESENT } from "../features/images/image-state.ts";
+import { neededImages } from "../features/images/needed-images.ts";
 import type { EventDraft } from "../hub-link/events.ts";
 import type { BundleImageState } from "../hub-link/report.ts";
-import type { WantedImages } from "../images/image-keeper.ts";
-import type { ImageLoop } from "../images/image-loop.ts";
-import { type ImageState, isMissing, PRESENT } from "../images/image-state.ts";
-import { neededImages } from "../images/needed-images.ts";
 import { type RevisionKey, revisionKey } from "../sources/rendered-bundles.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { BundleState } from "../store/store.ts";

@@ -1,9 +1,9 @@
+import { maxHoldMs } from "../../shared/contract/documents/bundle-manifest.ts";
+import { compareVersionOrder, type VersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import type { Assignment } from "../../shared/contract/messages/assignment.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
-import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
 import { isRefusal } from "../../shared/errors.ts";
 import { refOf } from "../../shared/kubernetes/kube-object.ts";
-import type { Assignment } from "../../shared/messages/assignment.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { earliestStart, isInScope } from "../../shared/verify/bundle.ts";

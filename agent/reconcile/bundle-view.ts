@@ -1,5 +1,5 @@
-import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
-import type { LabelSelector } from "../../shared/documents/schema-types.ts";
+import { maxHoldMs } from "../../shared/contract/documents/bundle-manifest.ts";
+import type { LabelSelector } from "../../shared/contract/documents/schema-types.ts";
 import type { BundleDecision } from "../hub-link/report.ts";
 import type { ObservedObjects } from "../hub-link/site-objects.ts";
 import type { Decision } from "../target/decide.ts";

@@ -1,4 +1,4 @@
-import { asksService, type HealthCheck } from "../../shared/documents/health-check.ts";
+import { asksService, type HealthCheck } from "../../shared/contract/documents/health-check.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { formatRef, type LiveView, type ObjectRef, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";

@@ -1,4 +1,4 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
 import { installsRelease, isHelmChart, releaseOf, shapesRelease } from "../../shared/kubernetes/helm-releases.ts";
 import {

@@ -1,4 +1,4 @@
-import type { AssignmentSet } from "../../shared/messages/assignment.ts";
+import type { AssignmentSet } from "../../shared/contract/messages/assignment.ts";
 import { staleSince } from "../sources/freeze-detection.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { AgentStore } from "../store/store.ts";

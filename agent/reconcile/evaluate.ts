@@ -1,8 +1,8 @@
-import { percentToFraction } from "../../shared/documents/schema-types.ts";
+import { percentToFraction } from "../../shared/contract/documents/schema-types.ts";
+import { isSettled } from "../../shared/contract/messages/report.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { formatRef, type LiveView, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
-import { isSettled } from "../../shared/messages/report.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import { type CaBundles, injectedCaBundles } from "../observe/ca-bundles.ts";
 import { recordedJobHealth } from "../observe/job-health.ts";

@@ -1,4 +1,4 @@
-import { durationMs } from "../../shared/documents/schema-types.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatRef, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Journal, Log } from "../../shared/ports.ts";

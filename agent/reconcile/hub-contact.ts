@@ -1,6 +1,6 @@
-import { type Check, hubCheckOf } from "../../shared/documents/health-check.ts";
-import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
-import { durationMs } from "../../shared/documents/schema-types.ts";
+import { type Check, hubCheckOf } from "../../shared/contract/documents/health-check.ts";
+import { AGENT_NAMESPACE } from "../../shared/contract/documents/root.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import { progressing } from "../observe/conditions.ts";
 import { summariseHealth } from "../observe/observe-object.ts";
 import type { AgentStore, BundleState } from "../store/store.ts";

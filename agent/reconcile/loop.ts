@@ -1,17 +1,18 @@
-import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { maxHoldMs } from "../../shared/contract/documents/bundle-manifest.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { formatTimestamp, matchesAnyPattern } from "../../shared/contract/documents/schema-types.ts";
+import type { Assignment, AssignmentSet } from "../../shared/contract/messages/assignment.ts";
+import { cutWaitingText } from "../../shared/contract/messages/blocked.ts";
+import type { AgentProblem, PreparedRevision } from "../../shared/contract/messages/report.ts";
 import { formatError } from "../../shared/errors.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
-import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
-import { cutWaitingText } from "../../shared/messages/blocked.ts";
-import type { AgentProblem, PreparedRevision } from "../../shared/messages/report.ts";
 import { SerialRunner } from "../../shared/process/serial-runner.ts";
 import type { CommittedVersion } from "../../shared/verify/requirements.ts";
-import type { CrashCounter } from "../crashes/crash-counter.ts";
-import type { CrashFinder } from "../crashes/crash-finder.ts";
-import { countableCrashes } from "../crashes/crash-owners.ts";
-import type { HoldTracker } from "../hold/hold-tracker.ts";
+import type { CrashCounter } from "../features/crashes/crash-counter.ts";
+import type { CrashFinder } from "../features/crashes/crash-finder.ts";
+import { countableCrashes } from "../features/crashes/crash-owners.ts";
+import type { HoldTracker } from "../features/hold/hold-tracker.ts";
+import type { OperationTracker } from "../features/operations/operation-tracker.ts";
 import type { HubSession } from "../hub-link/hub-session.ts";
 import {
   type BundleImageState,
@@ -23,7 +24,6 @@ import {
 } from "../hub-link/report.ts";
 import { blockOf } from "../hub-link/waiting-on.ts";
 import type { BackupSync } from "../identity/backup-sync.ts";
-import type { OperationTracker } from "../operations/operation-tracker.ts";
 import { type BundleOwnership, without } from "../plan/ownership.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
 import type { RootFollower } from "../rights/follow-root.ts";

@@ -1,4 +1,4 @@
-import { durationMs } from "../../shared/documents/schema-types.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import type { Decision, UpdateProgress } from "../target/decide.ts";
 import type { Evaluation } from "./evaluate.ts";

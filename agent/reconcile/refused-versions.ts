@@ -1,4 +1,4 @@
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import type { AppError } from "../../shared/errors.ts";
 import type { BundleReportInput } from "../hub-link/report.ts";
 import { missingDigests } from "../sources/accept-version.ts";

@@ -1,7 +1,7 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { shortenDigest } from "../../shared/documents/schema-types.ts";
-import { MAX_OWNER_ENTRIES, type ReportedOwner } from "../../shared/messages/owner.ts";
-import type { Approval } from "../hold/approvals.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { shortenDigest } from "../../shared/contract/documents/schema-types.ts";
+import { MAX_OWNER_ENTRIES, type ReportedOwner } from "../../shared/contract/messages/owner.ts";
+import type { Approval } from "../features/hold/approvals.ts";
 import { storedManifest } from "../sources/stored-manifest.ts";
 import { type DescribedVersion, describeChanges } from "../status/describe-changes.ts";
 import type { WaitingUpdate } from "../status/status.ts";

@@ -1,5 +1,5 @@
-import type { RootDocument } from "../../shared/documents/root.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import type { RootDocument } from "../../shared/contract/documents/root.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { formatError } from "../../shared/errors.ts";
 import { whyDeletionHangs } from "../../shared/kubernetes/hanging-namespace.ts";
 import { type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";

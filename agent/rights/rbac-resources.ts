@@ -1,4 +1,4 @@
-import { PRIVILEGED_KIND } from "../../shared/documents/root.ts";
+import { PRIVILEGED_KIND } from "../../shared/contract/documents/root.ts";
 
 /** Built-in namespaced kinds by API group, without those that give power over the cluster. */
 const NAMESPACED: Readonly<Record<string, readonly string[]>> = {

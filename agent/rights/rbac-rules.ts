@@ -6,7 +6,7 @@ import type {
   V1RoleBinding,
   V1RoleRef,
 } from "@kubernetes/client-node";
-import { AGENT_NAMESPACE, type Delegation, PRIVILEGED_KIND } from "../../shared/documents/root.ts";
+import { AGENT_NAMESPACE, type Delegation, PRIVILEGED_KIND } from "../../shared/contract/documents/root.ts";
 import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../shared/kubernetes/cluster-scoped-kinds.ts";
 import { type KubeObject, mayHaveOperator } from "../../shared/kubernetes/kube-object.ts";

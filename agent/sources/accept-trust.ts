@@ -1,5 +1,5 @@
+import { fromRelay, type TrustMessage } from "../../shared/contract/messages/relayed-documents.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { fromRelay, type TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";

@@ -1,7 +1,7 @@
+import type { TrustMessage } from "../../shared/contract/messages/relayed-documents.ts";
 import { formatError } from "../../shared/errors.ts";
 import type { Connector } from "../../shared/http/connect.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
-import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { Log } from "../../shared/ports.ts";
 import { requestRoots } from "./request-roots.ts";
 

@@ -1,4 +1,8 @@
-import { compareVersionOrder, matchesAnyPattern, type VersionOrder } from "../../shared/documents/schema-types.ts";
+import {
+  compareVersionOrder,
+  matchesAnyPattern,
+  type VersionOrder,
+} from "../../shared/contract/documents/schema-types.ts";
 import { freshness } from "../../shared/verify/fleet-head.ts";
 import type { Refusal, StoredVersion } from "../store/store.ts";
 import { wasTransferredIntact } from "./record-refusal.ts";

@@ -1,4 +1,4 @@
-import type { AssignmentSet } from "../../shared/messages/assignment.ts";
+import type { AssignmentSet } from "../../shared/contract/messages/assignment.ts";
 import type { AgentStore } from "../store/store.ts";
 
 /** Returns the digests of the versions that are assigned, running or committed, by bundle. */

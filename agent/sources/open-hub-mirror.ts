@@ -1,7 +1,7 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { type FileAnswer, type FileRequest, USE_HTTPS } from "../../shared/contract/messages/mirror-file.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Connector } from "../../shared/http/connect.ts";
-import { type FileAnswer, type FileRequest, USE_HTTPS } from "../../shared/messages/mirror-file.ts";
 import { httpMirrorSource } from "../../shared/source/http-mirror.ts";
 import type { Source } from "../../shared/source/source.ts";
 

@@ -1,4 +1,4 @@
-import type { VersionOrder } from "../../shared/documents/schema-types.ts";
+import type { VersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import { AppError, isRefusal } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { Source, VersionRef } from "../../shared/source/source.ts";

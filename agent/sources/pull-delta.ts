@@ -2,9 +2,9 @@ import {
   BUNDLE_MAX_BYTES,
   type BundleManifest,
   bundleManifest as bundleSchema,
-} from "../../shared/documents/bundle-manifest.ts";
-import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
-import { validate } from "../../shared/documents/validate.ts";
+} from "../../shared/contract/documents/bundle-manifest.ts";
+import { parseCanonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { changedFiles, readDeltaFiles, readDeltaManifest } from "../../shared/source/bundle-delta.ts";
 import type { Source } from "../../shared/source/source.ts";

@@ -1,5 +1,5 @@
+import { matchesAnyPattern } from "../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { MAX_BUNDLES, recordBranch, type Source } from "../../shared/source/source.ts";
 import type { AgentStore } from "../store/store.ts";

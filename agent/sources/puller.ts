@@ -1,8 +1,8 @@
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { TrustMessage } from "../../shared/contract/messages/relayed-documents.ts";
 import { isWriteRefused } from "../../shared/database/sqlite.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, type ErrorCode, formatError, subcodeOf } from "../../shared/errors.ts";
 import { requestedWaitMs } from "../../shared/http/retry-after.ts";
-import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { Clock, Log, Random } from "../../shared/ports.ts";
 import type { Source } from "../../shared/source/source.ts";
 import type { AgentStore } from "../store/store.ts";

@@ -1,4 +1,4 @@
-import { formatTimestamp, shortenDigest, type VersionOrder } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp, shortenDigest, type VersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import { AppError, type ErrorCode, isRefusal } from "../../shared/errors.ts";
 import type { AgentStore, Refusal } from "../store/store.ts";
 import type { Trust } from "./trust.ts";

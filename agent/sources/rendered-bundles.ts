@@ -1,7 +1,7 @@
-import type { VariableValues } from "../../shared/documents/schema-types.ts";
-import { recordFloor } from "../../shared/documents/site-secrets.ts";
+import type { VariableValues } from "../../shared/contract/documents/schema-types.ts";
+import { recordFloor } from "../../shared/contract/documents/site-secrets.ts";
+import type { BundleFlag } from "../../shared/contract/messages/report.ts";
 import { AppError, isRefusal, type RefusalCode } from "../../shared/errors.ts";
-import type { BundleFlag } from "../../shared/messages/report.ts";
 import { type RenderedBundle, render } from "../../shared/render/render.ts";
 import { currentFlags, type VerifiedBundle, verifyManifest } from "../../shared/verify/bundle.ts";
 import type { VerifiedSiteRecord } from "../../shared/verify/site-record.ts";

@@ -1,8 +1,8 @@
-import { ROOT_MAX_BYTES } from "../../shared/documents/root.ts";
-import { validate } from "../../shared/documents/validate.ts";
+import { ROOT_MAX_BYTES } from "../../shared/contract/documents/root.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
+import { type TrustMessage, trustMessage } from "../../shared/contract/messages/relayed-documents.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type HttpClient, readBody, statusError } from "../../shared/http/http-client.ts";
-import { type TrustMessage, trustMessage } from "../../shared/messages/relayed-documents.ts";
 
 const MAX_ROOTS = 100;
 

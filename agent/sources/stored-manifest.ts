@@ -1,4 +1,4 @@
-import { type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { type BundleManifest, bundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import type { AgentStore } from "../store/store.ts";
 
 /** The site has already verified each version on its disk, so the manifest is only parsed here. */

@@ -1,9 +1,9 @@
-import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
-import { asWaitingOn } from "../../shared/messages/blocked.ts";
-import type { ReportedCrashes } from "../../shared/messages/crashes.ts";
+import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../shared/contract/documents/schema-types.ts";
+import { asWaitingOn } from "../../shared/contract/messages/blocked.ts";
+import type { ReportedCrashes } from "../../shared/contract/messages/crashes.ts";
 import { VERSION } from "../../shared/version.ts";
 import { compareVersions } from "../../shared/version-order.ts";
-import type { HeldStatus } from "../hold/hold-tracker.ts";
+import type { HeldStatus } from "../features/hold/hold-tracker.ts";
 import type { UnnumberedReport } from "../hub-link/report.ts";
 import type { AgentStore, BundleState } from "../store/store.ts";
 import type { BundleStatus, Status } from "./status.ts";

@@ -1,4 +1,4 @@
-import type { CrashReason } from "../../shared/messages/crashes.ts";
+import type { CrashReason } from "../../shared/contract/messages/crashes.ts";
 import type { Kube } from "../kube/kube.ts";
 
 /** All counters begin at the start of the agent. */

@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { RenderedObject } from "../../shared/render/render.ts";

@@ -1,5 +1,5 @@
-import { ALL_REASONS } from "../../shared/messages/crashes.ts";
-import { REPORTED_STATES } from "../../shared/messages/report.ts";
+import { ALL_REASONS } from "../../shared/contract/messages/crashes.ts";
+import { REPORTED_STATES } from "../../shared/contract/messages/report.ts";
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
 import type { Counters } from "./counters.ts";
 import type { Status } from "./status.ts";

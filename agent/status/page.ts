@@ -1,8 +1,8 @@
 import { hash } from "node:crypto";
+import { runningProblem } from "../../shared/contract/messages/blocked.ts";
+import { describeProblem } from "../../shared/contract/messages/report.ts";
 import { formatDuration } from "../../shared/format-duration.ts";
 import { listFirst } from "../../shared/list-first.ts";
-import { runningProblem } from "../../shared/messages/blocked.ts";
-import { describeProblem } from "../../shared/messages/report.ts";
 import { SCRIPT } from "./page-script.ts";
 import { STYLE } from "./page-style.ts";
 import { conditionOf, type Fact, hasRolledBack, headlineOf, plainFacts } from "./plain-facts.ts";

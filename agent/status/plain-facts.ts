@@ -2,8 +2,8 @@
  * This file answers the three questions of a person at the site: do the applications work, is the
  * site connected, and is it known to be up to date?
  */
-import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
-import { allCrashes } from "../../shared/messages/crashes.ts";
+import { describeBlocked, runningProblem } from "../../shared/contract/messages/blocked.ts";
+import { allCrashes } from "../../shared/contract/messages/crashes.ts";
 import { type BundleStatus, isSettled, type Status, updateName } from "./status.ts";
 
 /** The worst tone comes first. */

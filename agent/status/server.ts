@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { createServer, type IncomingMessage, type RequestListener, type Server } from "node:http";
 import { isIP } from "node:net";
 import { dirname } from "node:path";
-import { duration, durationMs } from "../../shared/documents/schema-types.ts";
+import { duration, durationMs } from "../../shared/contract/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { PROMETHEUS_TYPE } from "../../shared/prometheus-text.ts";

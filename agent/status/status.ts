@@ -1,15 +1,15 @@
-import type { VersionOrder } from "../../shared/documents/schema-types.ts";
+import type { VersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import type { BlockedVersion } from "../../shared/contract/messages/blocked.ts";
+import { type ReportedCrashes } from "../../shared/contract/messages/crashes.ts";
+import type { Visit } from "../../shared/contract/messages/drive.ts";
+import type { KeptObject } from "../../shared/contract/messages/kept-objects.ts";
+import type { Loss } from "../../shared/contract/messages/losses.ts";
+import type { OwnerSettings, OwnerWait } from "../../shared/contract/messages/owner.ts";
+import type { AgentProblem, ReportedImages, ReportedState } from "../../shared/contract/messages/report.ts";
+import type { ScaledWorkload } from "../../shared/contract/messages/scaled-workloads.ts";
+import type { SettingsReport, TransportName } from "../../shared/contract/messages/site-network.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
-import type { BlockedVersion } from "../../shared/messages/blocked.ts";
-import { type ReportedCrashes } from "../../shared/messages/crashes.ts";
-import type { Visit } from "../../shared/messages/drive.ts";
-import type { KeptObject } from "../../shared/messages/kept-objects.ts";
-import type { Loss } from "../../shared/messages/losses.ts";
-import type { OwnerSettings, OwnerWait } from "../../shared/messages/owner.ts";
-import type { AgentProblem, ReportedImages, ReportedState } from "../../shared/messages/report.ts";
-import type { ScaledWorkload } from "../../shared/messages/scaled-workloads.ts";
-import type { SettingsReport, TransportName } from "../../shared/messages/site-network.ts";
-import type { HeldStatus } from "../hold/hold-tracker.ts";
+import type { HeldStatus } from "../features/hold/hold-tracker.ts";
 import type { SourceStatus } from "../sources/source-health.ts";
 
 /** What the site page and `skerry-agent status` show. `-o json` prints it as it is. */

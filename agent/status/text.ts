@@ -1,11 +1,16 @@
+import { describeBlocked, runningProblem } from "../../shared/contract/messages/blocked.ts";
+import {
+  allCrashes,
+  describeCrash,
+  FURTHER_UNKNOWN,
+  type ReportedCrashes,
+} from "../../shared/contract/messages/crashes.ts";
+import { describeKept } from "../../shared/contract/messages/kept-objects.ts";
+import { describeLoss } from "../../shared/contract/messages/losses.ts";
+import { describeImages, describeProblem } from "../../shared/contract/messages/report.ts";
+import { describeScaled, scaleBackCommand } from "../../shared/contract/messages/scaled-workloads.ts";
 import { formatDuration } from "../../shared/format-duration.ts";
 import { DEPLOYMENT_VARIABLE, inAgentPod } from "../../shared/kubernetes/agent-deployment.ts";
-import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
-import { allCrashes, describeCrash, FURTHER_UNKNOWN, type ReportedCrashes } from "../../shared/messages/crashes.ts";
-import { describeKept } from "../../shared/messages/kept-objects.ts";
-import { describeLoss } from "../../shared/messages/losses.ts";
-import { describeImages, describeProblem } from "../../shared/messages/report.ts";
-import { describeScaled, scaleBackCommand } from "../../shared/messages/scaled-workloads.ts";
 import type { FailureCause } from "../store/store.ts";
 import { headlineOf } from "./plain-facts.ts";
 import {

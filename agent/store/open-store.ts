@@ -1,6 +1,6 @@
 import { rmSync, writeFileSync } from "node:fs";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { isCorrupt, newestQuarantined, quarantineDatabase } from "../../shared/database/sqlite.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import type { Clock, Journal, Log } from "../../shared/ports.ts";
 import { sqliteStore } from "./sqlite.ts";

@@ -1,4 +1,4 @@
-import type { EventKind, NewEvent } from "../../shared/messages/event.ts";
+import type { EventKind, NewEvent } from "../../shared/contract/messages/event.ts";
 
 /** The outbox keeps at most this many events that have never been sent. */
 export const MAX_PENDING = 1_000;

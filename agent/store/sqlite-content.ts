@@ -1,3 +1,4 @@
+import type { VersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import {
   bytesOf,
   type SignedDocumentRow,
@@ -6,7 +7,6 @@ import {
   upsert,
 } from "../../shared/database/rows.ts";
 import type { Database, Value } from "../../shared/database/sqlite.ts";
-import type { VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { AgentStore, Refusal, StoredRecord, StoredVersion } from "./store.ts";
 
 interface RecordRow extends SignedDocumentRow {

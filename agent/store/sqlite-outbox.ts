@@ -1,6 +1,6 @@
+import { MAX_EVENT_TEXT, type NewEvent, type SiteEvent } from "../../shared/contract/messages/event.ts";
 import { bytesOf } from "../../shared/database/rows.ts";
 import type { Database } from "../../shared/database/sqlite.ts";
-import { MAX_EVENT_TEXT, type NewEvent, type SiteEvent } from "../../shared/messages/event.ts";
 import { shortenMessage } from "../../shared/shorten-message.ts";
 import { limitOutbox, MAX_PENDING, type PendingEvent } from "./outbox-limit.ts";
 import type { AgentStore, Counters } from "./store.ts";

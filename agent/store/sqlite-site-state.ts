@@ -1,6 +1,6 @@
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
 import { bytesOf, upsert } from "../../shared/database/rows.ts";
 import type { Database, Value } from "../../shared/database/sqlite.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import type {
   Adoption,
   AgentStore,

@@ -1,10 +1,10 @@
-import type { VariableValues, VersionOrder } from "../../shared/documents/schema-types.ts";
+import type { VariableValues, VersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import type { Diff } from "../../shared/contract/messages/diff.ts";
+import type { NewEvent, SiteEvent } from "../../shared/contract/messages/event.ts";
+import type { Loss } from "../../shared/contract/messages/losses.ts";
+import type { ReportedState } from "../../shared/contract/messages/report.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { ObjectRef } from "../../shared/kubernetes/kube-object.ts";
-import type { Diff } from "../../shared/messages/diff.ts";
-import type { NewEvent, SiteEvent } from "../../shared/messages/event.ts";
-import type { Loss } from "../../shared/messages/losses.ts";
-import type { ReportedState } from "../../shared/messages/report.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 
 /**

@@ -1,5 +1,5 @@
-import { durationMs } from "../../shared/documents/schema-types.ts";
-import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
+import type { Assignment, AssignmentSet } from "../../shared/contract/messages/assignment.ts";
 import type { Adoption, AgentStore, BundleState } from "../store/store.ts";
 
 /** A site sends a report after this time even if nothing has changed. */

@@ -1,5 +1,5 @@
+import { BLOCK_CODES, type BlockReason } from "../../shared/contract/messages/blocked.ts";
 import type { RefusalCode } from "../../shared/errors.ts";
-import { BLOCK_CODES, type BlockReason } from "../../shared/messages/blocked.ts";
 
 /** The reasons why no update starts. */
 export type StayReason =

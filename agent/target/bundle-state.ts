@@ -1,4 +1,4 @@
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { BundleState, FailedRevision, FailureCause, Revision } from "../store/store.ts";
 import { jobRecordsAtStart } from "./job-records.ts";

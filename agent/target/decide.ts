@@ -1,7 +1,7 @@
+import { isSettled } from "../../shared/contract/messages/report.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
-import { isSettled } from "../../shared/messages/report.ts";
-import { type ImageState, isMissing, PRESENT } from "../images/image-state.ts";
+import { type ImageState, isMissing, PRESENT } from "../features/images/image-state.ts";
 import type { OpenJob } from "../plan/apply-plan.ts";
 import type { BundleState } from "../store/store.ts";
 import { type Blocked, blocked } from "./blocked.ts";

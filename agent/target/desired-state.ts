@@ -1,6 +1,6 @@
-import type { VariableValues, VersionOrder } from "../../shared/documents/schema-types.ts";
+import type { VariableValues, VersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import type { Assignment } from "../../shared/contract/messages/assignment.ts";
 import type { RefusalCode } from "../../shared/errors.ts";
-import type { Assignment } from "../../shared/messages/assignment.ts";
 import type { OwnerBlock } from "./owner-rules.ts";
 
 /** A version that is complete on disk, checked against the site as it is now. */

@@ -1,6 +1,6 @@
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import { isSettled } from "../../shared/contract/messages/report.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
-import { isSettled } from "../../shared/messages/report.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import type { BundleState, JobRecord, JobUpdate, Revision, VersionMarks } from "../store/store.ts";
 

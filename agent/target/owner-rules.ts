@@ -1,10 +1,11 @@
 /** These rules say whether the owner of a site lets something new start. */
+
+import { compareVersionOrder, durationMs, type VersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import type { OwnerSettings, OwnerWait } from "../../shared/contract/messages/owner.ts";
 import { type Cron, lastOccurrence, nextOccurrence, parseCron } from "../../shared/cron.ts";
-import { compareVersionOrder, durationMs, type VersionOrder } from "../../shared/documents/schema-types.ts";
-import type { OwnerSettings, OwnerWait } from "../../shared/messages/owner.ts";
 import { isUpgradableFrom } from "../../shared/verify/requirements.ts";
 import { compareVersions, type NumberedVersion } from "../../shared/version-order.ts";
-import type { Approval } from "../hold/approvals.ts";
+import type { Approval } from "../features/hold/approvals.ts";
 import type { BundleState, Revision } from "../store/store.ts";
 import type { TrustedTime } from "./trusted-time.ts";
 

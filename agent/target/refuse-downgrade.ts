@@ -1,5 +1,5 @@
 /** These checks keep a site from going down to an older version or to older values of secrets. */
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import type { BundleState, Revision, VersionMarks } from "../store/store.ts";
 import { type Blocked, blocked } from "./blocked.ts";
 import type { DesiredState } from "./desired-state.ts";

@@ -1,5 +1,5 @@
-import type { SiteView } from "../../shared/api/fleet.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import type { SiteView } from "../../shared/contract/api/fleet.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { isAtLeast } from "../../shared/semver.ts";

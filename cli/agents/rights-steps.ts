@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Document } from "yaml";
-import type { Delegation } from "../../shared/documents/root.ts";
+import type { Delegation } from "../../shared/contract/documents/root.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import type { MissingRights } from "../build/checks/missing-rights.ts";
 import type { CliContext } from "../context.ts";

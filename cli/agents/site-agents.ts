@@ -1,4 +1,4 @@
-import { type AgentList, agentList } from "../../shared/api/agents.ts";
+import { type AgentList, agentList } from "../../shared/contract/api/agents.ts";
 import type { HubClient } from "../hub-client.ts";
 
 export type SiteAgent = Omit<AgentList["groups"][number], "sites"> & { id: string };

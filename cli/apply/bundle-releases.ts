@@ -2,9 +2,9 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { Rollout } from "../../shared/documents/rollout.ts";
-import { delegationFor } from "../../shared/documents/root.ts";
-import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import type { Rollout } from "../../shared/contract/documents/rollout.ts";
+import { delegationFor } from "../../shared/contract/documents/root.ts";
+import { matchesAnyPattern } from "../../shared/contract/documents/schema-types.ts";
 import { AppError, allErrorsIn } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { readBundle } from "../build/build-bundle.ts";

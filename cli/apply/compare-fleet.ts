@@ -1,6 +1,6 @@
 import type { SigningContext } from "../checkout/signing-context.ts";
+import { readPolicySettings, SETTINGS_FILE } from "../features/policies/policy-settings.ts";
 import { HubClient } from "../hub-client.ts";
-import { readPolicySettings, SETTINGS_FILE } from "../policies/policy-settings.ts";
 import { readNewestRoots } from "../sign/lost-documents.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { compareBundle } from "./bundle-releases.ts";

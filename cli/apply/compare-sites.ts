@@ -1,6 +1,6 @@
 /** This file ends the scheduled job: it asks the hub whether each site follows `main`. */
 
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { readHistory } from "../git/bundle-history.ts";
 import { lastChange } from "../git/repository.ts";
 import { querySites } from "../inspect/site-query.ts";

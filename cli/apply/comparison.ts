@@ -1,7 +1,7 @@
 /** This file has the types of the comparison that `skerry plan` and `skerry apply` share. */
 
-import type { RolloutList } from "../../shared/api/fleet.ts";
-import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
+import type { RolloutList } from "../../shared/contract/api/fleet.ts";
+import { BUNDLE_NAMESPACE } from "../../shared/contract/documents/bundle-manifest.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import type { BundleSource } from "../build/bundle-source.ts";

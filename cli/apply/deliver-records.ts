@@ -3,10 +3,10 @@
  * it the new one, and a run gives each of its sites the whole newest record.
  */
 
-import type { RunView } from "../../shared/api/fleet.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import type { RunView } from "../../shared/contract/api/fleet.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
 import { readHistory } from "../git/bundle-history.ts";

@@ -2,11 +2,11 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { RunView } from "../../shared/api/fleet.ts";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import { type Rollout, type RolloutWave, writtenWaves } from "../../shared/documents/rollout.ts";
-import { durationMs } from "../../shared/documents/schema-types.ts";
+import type { RunView } from "../../shared/contract/api/fleet.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
+import { type Rollout, type RolloutWave, writtenWaves } from "../../shared/contract/documents/rollout.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import { formatDuration } from "../../shared/format-duration.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
 import { plannedSoaks } from "../../shared/waves/auto-waves.ts";

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { type FilePreview, filePreview } from "../../shared/api/file-preview.ts";
+import { type FilePreview, filePreview } from "../../shared/contract/api/file-preview.ts";
 import { AppError } from "../../shared/errors.ts";
 import { withVersion } from "../checkout/edit-yaml.ts";
 import type { BundleHistory } from "../git/bundle-history.ts";

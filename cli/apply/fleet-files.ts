@@ -2,8 +2,8 @@
 
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { Rollout } from "../../shared/documents/rollout.ts";
-import { dnsLabel } from "../../shared/documents/schema-types.ts";
+import type { Rollout } from "../../shared/contract/documents/rollout.ts";
+import { dnsLabel } from "../../shared/contract/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";

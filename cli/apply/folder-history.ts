@@ -1,9 +1,9 @@
 /** This file asks the Git history what people meant by the present content of a bundle's folder. */
 
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import type { Rollout } from "../../shared/documents/rollout.ts";
-import { type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
+import type { Rollout } from "../../shared/contract/documents/rollout.ts";
+import { type SiteRecord, siteRecord } from "../../shared/contract/documents/site-record.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { followedPaths } from "../build/content/hotfix-files.ts";
 import { contentAt } from "../build/source-content.ts";

@@ -1,6 +1,6 @@
 /** This file starts and withdraws versions that have waited, and explains those that still wait. */
 
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { needsPerson } from "../../shared/promotion/decide.ts";
 import { rolloutsToStart, waitingText } from "../../shared/promotion/waiting-text.ts";
 import { causeTrailers } from "../../shared/source/cause-trailer.ts";

@@ -1,8 +1,8 @@
 /** This file gathers the facts from which `decidePromotions` lets versions start or wait. */
 
-import type { CourseView } from "../../shared/api/promotion.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import type { CourseView } from "../../shared/contract/api/promotion.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type Change, decidePromotions, type Promotion, type PromotionInput } from "../../shared/promotion/decide.ts";
 import type { WaitingFile } from "../../shared/promotion/waiting-file.ts";

@@ -3,8 +3,8 @@
 import { tryBuild } from "../build/build-bundle.ts";
 import { ErrorList } from "../build/error-list.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
+import { judgeByPolicies } from "../features/policies/enforce-policies.ts";
 import { readSignedHistory } from "../git/bundle-history.ts";
-import { judgeByPolicies } from "../policies/enforce-policies.ts";
 import { roomWarnings } from "../release/checks/room-warnings.ts";
 import { checkSteps } from "../release/checks/step-warnings.ts";
 import { plannedContent } from "../release/describe-version.ts";

@@ -2,9 +2,9 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
+import { matchesAnyPattern } from "../../shared/contract/documents/schema-types.ts";
 import type { BundleSource } from "../build/bundle-source.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
 import { readHistory } from "../git/bundle-history.ts";

@@ -3,15 +3,15 @@
  * the same harms and show the same differences.
  */
 
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { refuseNewSecrets } from "../checkout/print-commit.ts";
 import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
-import type { MirrorOptions } from "../images/version-images.ts";
+import type { MirrorOptions } from "../features/images/version-images.ts";
+import { differentValues } from "../features/secrets/different-values.ts";
 import type { ChangeLine } from "../inspect/field-changes.ts";
 import { describeRelease, plannedContent, stopSentence } from "../release/describe-version.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
 import { type ReleaseReview, reviewRelease } from "../release/review-release.ts";
-import { differentValues } from "../secrets/different-values.ts";
 import type { Comparison, OpenRollout, Step } from "./comparison.ts";
 import { describeMove } from "./describe-move.ts";
 import { diffAtSites } from "./describe-sites.ts";

@@ -2,8 +2,8 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import { type WaitingFile, waitingPath } from "../../shared/promotion/waiting-file.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { compareVersions } from "../../shared/version-order.ts";

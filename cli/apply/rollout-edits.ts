@@ -2,8 +2,8 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { RolloutList } from "../../shared/api/fleet.ts";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import type { RolloutList } from "../../shared/contract/api/fleet.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";

@@ -2,13 +2,14 @@
 
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import { secretsOf } from "../../shared/documents/site-secrets.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import { secretsOf } from "../../shared/contract/documents/site-secrets.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
 import { rootPath } from "../../shared/verify/root.ts";
 import { withDetails } from "../error-details.ts";
+import { variableOf } from "../features/secrets/values-file.ts";
 import { commitsOf } from "../git/document-history.ts";
 import { type CommittedFile, filesAt, findBlobs, lastChange } from "../git/repository.ts";
 import { type ChangeLine, fieldChanges, formatChange, weighted } from "../inspect/field-changes.ts";
@@ -16,7 +17,6 @@ import { draftOf } from "../join/site-drafts.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { unpublishedBranches } from "../publish/trust-branches.ts";
 import { readSites, type SignedSite } from "../records/change-records.ts";
-import { variableOf } from "../secrets/values-file.ts";
 import { RECORD_BRANCHES } from "../sign/lost-documents.ts";
 import { TRUST_BRANCH } from "../sign/newer-in-history.ts";
 import { readSiteRecord } from "../sign/write-site-records.ts";

@@ -3,12 +3,12 @@
  * offline, held or failed, which the hub's alerts cover. This file explains every other site.
  */
 
-import type { RunView } from "../../shared/api/fleet.ts";
-import type { SiteRow } from "../../shared/api/site.ts";
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import type { Rollout } from "../../shared/documents/rollout.ts";
-import { matchesAnyPattern, shortenDigest } from "../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import type { RunView } from "../../shared/contract/api/fleet.ts";
+import type { SiteRow } from "../../shared/contract/api/site.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
+import type { Rollout } from "../../shared/contract/documents/rollout.ts";
+import { matchesAnyPattern, shortenDigest } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { command } from "../../shared/texts/behind-reasons.ts";
 import { decisiveReason } from "../../shared/texts/verdict.ts";

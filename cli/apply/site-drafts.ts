@@ -1,25 +1,25 @@
 /** This file signs what people have edited in `sites/ID.yaml`. */
 
 import { join } from "node:path";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { withDescription } from "../../shared/documents/site-details.ts";
-import { SITE_NAMESPACE, type SiteRecord } from "../../shared/documents/site-record.ts";
-import { secretsOf, withSecrets } from "../../shared/documents/site-secrets.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { withDescription } from "../../shared/contract/documents/site-details.ts";
+import { SITE_NAMESPACE, type SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import { secretsOf, withSecrets } from "../../shared/contract/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { withDetails } from "../error-details.ts";
+import { readValuesFile, siteRule } from "../features/secrets/read-values-file.ts";
+import { ownKeys, readerOf } from "../features/secrets/reader-key.ts";
+import { sealerOf } from "../features/secrets/seal-records.ts";
+import { entriesFor, type ValuesFile, variableOf } from "../features/secrets/values-file.ts";
 import { draftOf } from "../join/site-drafts.ts";
 import { fleetFolder } from "../private-folder.ts";
 import { nameSites, publishRecords, type RecordChange, readSites } from "../records/change-records.ts";
 import { labelEffects } from "../records/label-effects.ts";
 import { RESERVED_VALUES } from "../records/set-values.ts";
 import { valueCheck } from "../release/checks/refused-values.ts";
-import { readValuesFile, siteRule } from "../secrets/read-values-file.ts";
-import { ownKeys, readerOf } from "../secrets/reader-key.ts";
-import { sealerOf } from "../secrets/seal-records.ts";
-import { entriesFor, type ValuesFile, variableOf } from "../secrets/values-file.ts";
 import { hasChange } from "../sign/keep-edits.ts";
 import { readBytesOrNull, readText, writeJournaled } from "../sign/signed-files.ts";
 import { formatStaleDrafts, parseStaleDrafts, STALE_DRAFTS_FILE } from "../sign/stale-drafts.ts";

@@ -1,11 +1,11 @@
 /** This file finds the version, the values and the record of each site before and after a step. */
 
-import type { RunView } from "../../shared/api/fleet.ts";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import type { Rollout } from "../../shared/documents/rollout.ts";
-import { matchesAnyPattern, shortenDigest } from "../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import type { RunView } from "../../shared/contract/api/fleet.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
+import type { Rollout } from "../../shared/contract/documents/rollout.ts";
+import { matchesAnyPattern, shortenDigest } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { formatCount } from "../../shared/texts/labels.ts";

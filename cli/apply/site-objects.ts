@@ -3,9 +3,9 @@
  * values form a group, which is rendered once, and only in the objects that can differ.
  */
 
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import type { VariableValues } from "../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
+import type { VariableValues } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { formatRef, type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { objectsByName } from "../../shared/mirror/compare-versions.ts";

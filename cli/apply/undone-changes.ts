@@ -1,6 +1,6 @@
 /** Few Git hosts say in a revert which commit it undoes, so this file compares content. */
 
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import { changedFields } from "../release/versions/reverted-content.ts";
 

@@ -1,7 +1,7 @@
 /** This file names the sites that a change misses, because their version does not get it. */
 
 import { join } from "node:path";
-import { jsonPointer } from "../../shared/documents/validate.ts";
+import { jsonPointer } from "../../shared/contract/documents/validate.ts";
 import { isJsonObject, type JsonObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { objectsByName } from "../../shared/mirror/compare-versions.ts";

@@ -1,5 +1,5 @@
-import type { ActionDeclaration } from "../../shared/documents/action.ts";
-import { canonicalJson } from "../../shared/documents/canonical-json.ts";
+import type { ActionDeclaration } from "../../shared/contract/documents/action.ts";
+import { canonicalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatRef, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { jobLimits } from "../../shared/render/action-jobs.ts";

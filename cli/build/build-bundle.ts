@@ -1,9 +1,9 @@
+import { type BundleManifest, bundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { canonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { delegationFor, type RootDocument } from "../../shared/contract/documents/root.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import { schemaError, validationIssues } from "../../shared/contract/documents/validate.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { canonicalJson } from "../../shared/documents/canonical-json.ts";
-import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import { schemaError, validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { sizesOf } from "../../shared/images/image-sizes.ts";
 import type { Overlay } from "../../shared/render/overlays.ts";

@@ -1,7 +1,7 @@
 import validRange from "semver/ranges/valid.js";
 import * as z from "zod/mini";
-import { type ActionDeclaration, actionDeclaration } from "../../shared/documents/action.ts";
-import { type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { type ActionDeclaration, actionDeclaration } from "../../shared/contract/documents/action.ts";
+import { type BundleManifest, bundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import {
   dnsLabel,
   duration,
@@ -12,8 +12,8 @@ import {
   positiveInteger,
   textPattern,
   version,
-} from "../../shared/documents/schema-types.ts";
-import { jsonPointer } from "../../shared/documents/validate.ts";
+} from "../../shared/contract/documents/schema-types.ts";
+import { jsonPointer } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { valueAt } from "../../shared/kubernetes/json-differences.ts";
 import { isJsonObject, type Json } from "../../shared/kubernetes/kube-object.ts";

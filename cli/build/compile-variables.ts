@@ -1,6 +1,6 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { canonicalJson } from "../../shared/documents/canonical-json.ts";
-import { jsonPointer, parseJsonPointer } from "../../shared/documents/validate.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { canonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { jsonPointer, parseJsonPointer } from "../../shared/contract/documents/validate.ts";
 import { SINCE } from "../../shared/features.ts";
 import { isJsonObject, type Json, type KubeObject, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { BEGIN_BASE64, END_BASE64, parseReference } from "../../shared/render/encodings.ts";

@@ -3,8 +3,9 @@
  * under `accept` in bundle.yaml. This is the only way to overrule a refusal. A command that signs
  * something else than a version takes the name with `--accept`.
  */
+
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type Json, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { CliContext } from "../context.ts";

@@ -1,6 +1,11 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { type Delegation, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
-import { compareVersionOrder, duration, durationMs, type VersionOrder } from "../../shared/documents/schema-types.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { type Delegation, delegationFor, type RootDocument } from "../../shared/contract/documents/root.ts";
+import {
+  compareVersionOrder,
+  duration,
+  durationMs,
+  type VersionOrder,
+} from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { allVersions, type SignedHistory, type VersionEntry } from "../git/bundle-history.ts";
 import type { BundleSource } from "./bundle-source.ts";

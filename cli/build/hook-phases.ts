@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import { refOf } from "../../shared/kubernetes/kube-object.ts";
 import { matchesObject } from "../../shared/kubernetes/object-selector.ts";
 import { isPassive } from "./content/helm-hooks.ts";

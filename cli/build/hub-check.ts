@@ -2,10 +2,11 @@
  * A wrong firewall rule or DNS setting is healthy itself, but no revert reaches a site that it has
  * cut off. So a version that can do that gets the `hub` check, with which the site rolls back.
  */
+
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { hubCheckOf } from "../../shared/contract/documents/health-check.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { hubCheckOf } from "../../shared/documents/health-check.ts";
 import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { podTemplatesOf } from "../../shared/render/pod-template.ts";
 import type { PublishedVersion } from "../git/bundle-history.ts";

@@ -1,6 +1,6 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { canonicalJson } from "../../shared/documents/canonical-json.ts";
-import { jsonPointer } from "../../shared/documents/validate.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { canonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { jsonPointer } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatRef, groupKindOf, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { phaseOf } from "../../shared/kubernetes/object-selector.ts";

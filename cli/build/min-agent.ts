@@ -1,5 +1,5 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { hubCheckOf } from "../../shared/documents/health-check.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { hubCheckOf } from "../../shared/contract/documents/health-check.ts";
 import { SINCE } from "../../shared/features.ts";
 import { removesObject } from "../../shared/render/overlays.ts";
 import { compareSemver, parseSemver } from "../../shared/semver.ts";

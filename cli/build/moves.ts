@@ -1,5 +1,5 @@
-import { canonicalJson } from "../../shared/documents/canonical-json.ts";
-import { dnsLabel } from "../../shared/documents/schema-types.ts";
+import { canonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { dnsLabel } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { isJob, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { canMoveBetween, MOVES_TO_ANNOTATION, movesToOf } from "../../shared/kubernetes/moves-to.ts";

@@ -1,6 +1,6 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
+import { delegationFor, type RootDocument } from "../../shared/contract/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { nullIfMissing } from "../../shared/files/list-folder.ts";
 import { isUnfinished } from "../../shared/files/unfinished-path.ts";

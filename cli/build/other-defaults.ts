@@ -2,10 +2,11 @@
  * What the sources leave open, Skerry fills in, and a later release may fill it in differently.
  * This file recognizes a signed version that differs from a build in nothing else.
  */
+
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { canonicalJson, equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { jsonPointer } from "../../shared/contract/documents/validate.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
-import { jsonPointer } from "../../shared/documents/validate.ts";
 import { type Difference, differences, valueAt } from "../../shared/kubernetes/json-differences.ts";
 import type { Json, JsonObject } from "../../shared/kubernetes/kube-object.ts";
 import type { BuiltBundle } from "./build-bundle.ts";

@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import type { AppError } from "../../shared/errors.ts";
 import { withDetails } from "../error-details.ts";
 import { type BundleFolder, missingPath, readCommittedText } from "../git/repository.ts";

@@ -2,8 +2,8 @@
  * A strategic merge patch finds a port by its number alone, in kubectl and in all agents. If a
  * number has several protocols, the build therefore writes a JSON patch for the intended entry.
  */
-import { canonicalJson } from "../../shared/documents/canonical-json.ts";
-import { jsonPointer } from "../../shared/documents/validate.ts";
+import { canonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { jsonPointer } from "../../shared/contract/documents/validate.ts";
 import {
   formatRef,
   isJsonObject,

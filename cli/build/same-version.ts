@@ -1,6 +1,6 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import type { BuiltBundle } from "./build-bundle.ts";
 import { differsOnlyInDefaults, type SignedContent, withSignedContent } from "./other-defaults.ts";
 

@@ -1,9 +1,13 @@
 /** Built versions stay in `.skerry/<name>/<version>/`, which Git ignores. */
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { BUNDLE_MAX_BYTES, type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
-import { validate } from "../../shared/documents/validate.ts";
+import {
+  BUNDLE_MAX_BYTES,
+  type BundleManifest,
+  bundleManifest,
+} from "../../shared/contract/documents/bundle-manifest.ts";
+import { parseCanonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { shellLine } from "../../shared/shell-line.ts";

@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { isMap, isSeq } from "yaml";
-import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
+import { canonicalJson, equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import {
   AGENT_NAMESPACE,
   type Delegation,
@@ -12,8 +12,8 @@ import {
   ROOT_NAMESPACE,
   type RootDocument,
   requiresTwoSignatures,
-} from "../../shared/documents/root.ts";
-import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+} from "../../shared/contract/documents/root.ts";
+import { formatTimestamp, matchesAnyPattern } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { groupKindOf, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { INSTALLER_KINDS } from "../../shared/render/installer-kinds.ts";

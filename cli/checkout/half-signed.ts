@@ -1,8 +1,8 @@
 /** This file finds what one person has signed, and another still has to sign. */
 import { join } from "node:path";
+import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../shared/contract/documents/rollout-authorization.ts";
+import type { RootDocument } from "../../shared/contract/documents/root.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../shared/documents/rollout-authorization.ts";
-import type { RootDocument } from "../../shared/documents/root.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { BundleSource } from "../build/bundle-source.ts";
 import { readSignedDocument } from "../sign/signed-files.ts";

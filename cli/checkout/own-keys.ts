@@ -1,7 +1,7 @@
+import type { RootDocument, SigningRole } from "../../shared/contract/documents/root.ts";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
 import { type PublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { parsePublicKeyFile } from "../../shared/crypto/ssh-public-key-file.ts";
-import type { RootDocument, SigningRole } from "../../shared/documents/root.ts";
 import { AppError, type ErrorCode } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { CliContext } from "../context.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { dnsLabel, type LabelSelector } from "../../shared/documents/schema-types.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { dnsLabel, type LabelSelector } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";

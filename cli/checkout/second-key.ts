@@ -1,9 +1,9 @@
 /** This file handles `--second-key`, for a delegation that needs two signatures. */
 import { basename, join } from "node:path";
+import type { Delegation, RootDocument } from "../../shared/contract/documents/root.ts";
+import { dnsLabel } from "../../shared/contract/documents/schema-types.ts";
 import { formatPublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { parsePublicKeyFile } from "../../shared/crypto/ssh-public-key-file.ts";
-import type { Delegation, RootDocument } from "../../shared/documents/root.ts";
-import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { publicKeyOf } from "./own-keys.ts";

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { version as versionText } from "../../shared/documents/schema-types.ts";
+import { version as versionText } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { pinnedDigest } from "../../shared/render/images.ts";
 import { writeAgentBundle } from "../build/agent-bundle.ts";

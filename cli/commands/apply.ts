@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { Command } from "commander";
-import type { Rollout } from "../../shared/documents/rollout.ts";
+import type { Rollout } from "../../shared/contract/documents/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
 import { plainText } from "../../shared/plain-text.ts";
 import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";

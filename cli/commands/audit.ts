@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { type AuditHead, findBreak } from "../../shared/audit/chain.ts";
 import { type AuditRow, auditRow } from "../../shared/audit/entry.ts";
-import { validate } from "../../shared/documents/validate.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type OutputOption, outputOption, wantsData } from "../../shared/output/option.ts";
 import { auditChanges } from "../../shared/texts/audit-text.ts";

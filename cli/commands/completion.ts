@@ -1,8 +1,8 @@
 import { Argument, Command } from "commander";
 import { plainText } from "../../shared/plain-text.ts";
-import { completeWords } from "../completion/complete-words.ts";
-import { SHELL_SCRIPTS } from "../completion/shell-scripts.ts";
 import type { CliContext } from "../context.ts";
+import { completeWords } from "../features/completion/complete-words.ts";
+import { SHELL_SCRIPTS } from "../features/completion/shell-scripts.ts";
 
 export function completionCommand(context: CliContext): Command {
   const shells = Object.keys(SHELL_SCRIPTS) as (keyof typeof SHELL_SCRIPTS)[];
@@ -24,7 +24,10 @@ export function completeCommand(context: CliContext): Command {
     const candidates =
       found.kind === "words"
         ? found.candidates
-        : await (await import("../completion/live-names.ts")).liveNames(context, found.of, { ...found, typed });
+        : await (await import("../features/completion/live-names.ts")).liveNames(context, found.of, {
+            ...found,
+            typed,
+          });
     const lines = candidates
       .filter(({ text }) => text.startsWith(typed))
       .map(({ text, description = "" }) => `${plainText(text)}\t${plainText(description)}`);

@@ -1,6 +1,6 @@
 import { Command } from "commander";
-import { meView } from "../../shared/api/verb.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { meView } from "../../shared/contract/api/verb.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { bad, type Finding, findingLines, note, ok } from "../../shared/finding.ts";
 import { SOON_MS } from "../../shared/findings/fleet-findings.ts";

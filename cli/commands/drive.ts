@@ -1,13 +1,13 @@
 import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Command } from "commander";
-import type { DriveContent, VisitAnswer } from "../../shared/api/drives.ts";
-import { joinFile as joinFileSchema } from "../../shared/documents/join-file.ts";
-import { validate } from "../../shared/documents/validate.ts";
+import type { DriveContent, VisitAnswer } from "../../shared/contract/api/drives.ts";
+import { joinFile as joinFileSchema } from "../../shared/contract/documents/join-file.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
+import { DRIVE_PATHS, type Visit, visit } from "../../shared/contract/messages/drive.ts";
 import { AppError, formatError, messageOf } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
-import { DRIVE_PATHS, type Visit, visit } from "../../shared/messages/drive.ts";
 import { wantsData } from "../../shared/output/option.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import type { CliContext } from "../context.ts";

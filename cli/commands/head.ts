@@ -1,6 +1,6 @@
 import { Command } from "commander";
-import { HEAD_NAMESPACE } from "../../shared/documents/fleet-head.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { HEAD_NAMESPACE } from "../../shared/contract/documents/fleet-head.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { roleSigners } from "../../shared/verify/root.ts";
 import type { CliContext } from "../context.ts";
 import { fetchOrigin } from "../git/repository.ts";

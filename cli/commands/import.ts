@@ -2,9 +2,9 @@ import { Command } from "commander";
 import { AppError } from "../../shared/errors.ts";
 import { looksLikeAddress } from "../../shared/http/source-address.ts";
 import type { CliContext } from "../context.ts";
-import { readClusterList } from "../import/argo/cluster-list.ts";
-import { variableNameOf } from "../import/old/variables.ts";
-import { runImport } from "../import/run-import.ts";
+import { readClusterList } from "../features/import/argo/cluster-list.ts";
+import { variableNameOf } from "../features/import/old/variables.ts";
+import { runImport } from "../features/import/run-import.ts";
 import { readText } from "../sign/signed-files.ts";
 import { openFleet } from "./signing.ts";
 

@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import { Command, Option } from "commander";
-import { AGENT_RIGHTS } from "../../shared/documents/root.ts";
+import { AGENT_RIGHTS } from "../../shared/contract/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
 import { shellLine } from "../../shared/shell-line.ts";

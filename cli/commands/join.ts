@@ -1,12 +1,12 @@
 import { Command } from "commander";
 import * as z from "zod/mini";
-import { bundleList } from "../../shared/api/bundle.ts";
-import { type JoinBatchView, type NewJoinBatch, TRIES_PER_SITE } from "../../shared/api/joins.ts";
 import { partialAgentConfig } from "../../shared/config/agent-config.ts";
+import { bundleList } from "../../shared/contract/api/bundle.ts";
+import { type JoinBatchView, type NewJoinBatch, TRIES_PER_SITE } from "../../shared/contract/api/joins.ts";
+import { NONE } from "../../shared/contract/documents/network-settings.ts";
+import { webAddressOf } from "../../shared/contract/documents/root.ts";
+import { dnsLabel, duration, durationMs, formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { joinToken, joinTokenHash } from "../../shared/crypto/join-secret.ts";
-import { NONE } from "../../shared/documents/network-settings.ts";
-import { webAddressOf } from "../../shared/documents/root.ts";
-import { dnsLabel, duration, durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
 import { listFirst } from "../../shared/list-first.ts";

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { hostname } from "node:os";
 import { Command } from "commander";
-import type { LoginRequest } from "../../shared/api/login.ts";
+import type { LoginRequest } from "../../shared/contract/api/login.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError } from "../../shared/errors.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import type { SiteView } from "../../shared/api/fleet.ts";
+import type { SiteView } from "../../shared/contract/api/fleet.ts";
 import {
   AS_INSTALLED,
   describeSettings,
@@ -7,7 +7,7 @@ import {
   NETWORK_VARIABLES,
   type NetworkSettings,
   SETTING_NAMES,
-} from "../../shared/documents/network-settings.ts";
+} from "../../shared/contract/documents/network-settings.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
 import { listFirst } from "../../shared/list-first.ts";
@@ -15,10 +15,10 @@ import { type OutputOption, wantsData } from "../../shared/output/option.ts";
 import { settingsText } from "../../shared/texts/network-text.ts";
 import { type CommitOptions, openSigningContext } from "../checkout/signing-context.ts";
 import type { CliContext } from "../context.ts";
+import { NAMED_SITES } from "../features/secrets/values-file.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { querySites } from "../inspect/site-query.ts";
 import { siteIdsInRepository } from "../records/named-sites.ts";
-import { NAMED_SITES } from "../secrets/values-file.ts";
 import { withHubOptions } from "./options.ts";
 import { withCommitOptions } from "./release.ts";
 import { setVariables } from "./secret/set.ts";

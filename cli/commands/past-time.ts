@@ -1,4 +1,4 @@
-import { duration, durationMs, timestamp } from "../../shared/documents/schema-types.ts";
+import { duration, durationMs, timestamp } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 
 /**

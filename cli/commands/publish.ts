@@ -1,8 +1,8 @@
 import { Command } from "commander";
 import { readStagedBundle } from "../build/staged-bundle.ts";
 import type { CliContext } from "../context.ts";
-import { verifyImagesOfVersion } from "../images/verify-signatures.ts";
-import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts";
+import { verifyImagesOfVersion } from "../features/images/verify-signatures.ts";
+import { type MirrorOptions, publishImagesOf } from "../features/images/version-images.ts";
 import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { publishToMirror } from "../publish/publish-to-mirror.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { Command, Option } from "commander";
-import { parseDuration } from "../../shared/documents/parse-duration.ts";
-import { dnsLabel, version as versionSchema } from "../../shared/documents/schema-types.ts";
+import { parseDuration } from "../../shared/contract/documents/parse-duration.ts";
+import { dnsLabel, version as versionSchema } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { shellLine } from "../../shared/shell-line.ts";

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { type BundleRevertView, bundleRevertView } from "../../shared/api/bundle-revert.ts";
+import { type BundleRevertView, bundleRevertView } from "../../shared/contract/api/bundle-revert.ts";
 import { AppError } from "../../shared/errors.ts";
 import { wantsData } from "../../shared/output/option.ts";
 import { command as advice } from "../../shared/texts/behind-reasons.ts";

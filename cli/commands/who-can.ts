@@ -1,6 +1,6 @@
 import { Argument, Command } from "commander";
-import { type PeopleList, peopleList } from "../../shared/api/people.ts";
-import type { Labels } from "../../shared/documents/schema-types.ts";
+import { type PeopleList, peopleList } from "../../shared/contract/api/people.ts";
+import type { Labels } from "../../shared/contract/documents/schema-types.ts";
 import {
   coversBundle,
   coversLabels,

@@ -1,9 +1,10 @@
 /**
  * This file finds out what this person can sign. It signs nothing, so it asks for no passphrase.
  */
+
+import type { RootDocument } from "../../shared/contract/documents/root.ts";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
-import type { RootDocument } from "../../shared/documents/root.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import { bad, type Finding, note, ok } from "../../shared/finding.ts";
 import { signsFirstBundle } from "../checkout/extend-root.ts";

@@ -1,9 +1,13 @@
 import { join } from "node:path";
+import {
+  BUNDLE_MAX_BYTES,
+  type BundleManifest,
+  bundleManifest,
+} from "../../shared/contract/documents/bundle-manifest.ts";
+import { parseCanonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import type { VersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { BUNDLE_MAX_BYTES, type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
-import type { VersionOrder } from "../../shared/documents/schema-types.ts";
-import { validate } from "../../shared/documents/validate.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";

@@ -3,8 +3,9 @@
  * `reserved/<name>` has the signed manifest of each such version in a file. No site reads this
  * branch.
  */
+
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { packDocument } from "../../shared/source/packed-document.ts";
 import { branchHead, type CommittedFile, filesAt, objectId, type Repository } from "./repository.ts";

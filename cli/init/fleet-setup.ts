@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { AgentRights } from "../../shared/documents/root.ts";
-import { dnsLabel } from "../../shared/documents/schema-types.ts";
+import type { AgentRights } from "../../shared/contract/documents/root.ts";
+import { dnsLabel } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { addressProblem, httpsAddressOf } from "../../shared/http/source-address.ts";
 import { parseSshAddress } from "../../shared/source/ssh-access.ts";

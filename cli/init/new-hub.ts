@@ -4,9 +4,9 @@
 import { rename } from "node:fs/promises";
 import { join } from "node:path";
 import { isMap } from "yaml";
-import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
-import { ROOT_NAMESPACE, type RootDocument, webAddressOf } from "../../shared/documents/root.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { canonicalJson, equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { ROOT_NAMESPACE, type RootDocument, webAddressOf } from "../../shared/contract/documents/root.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { parseRoot } from "../../shared/verify/root.ts";
 import { editYaml } from "../checkout/edit-yaml.ts";

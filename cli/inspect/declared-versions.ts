@@ -1,10 +1,10 @@
 /** This file finds what the rollouts' versions and the bundle.yaml files declare about sites. */
 import { join } from "node:path";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import { type LabelSelector, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import type { VariableDeclaration } from "../../shared/documents/variable.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
+import { type LabelSelector, matchesAnyPattern } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import type { VariableDeclaration } from "../../shared/contract/documents/variable.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { readBundleSource } from "../build/bundle-source.ts";

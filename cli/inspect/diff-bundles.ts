@@ -1,4 +1,4 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { agentDeploymentRef, FIRST_DEPLOYMENT } from "../../shared/kubernetes/agent-deployment.ts";
 import { formatRef, type JsonObject } from "../../shared/kubernetes/kube-object.ts";
 import {

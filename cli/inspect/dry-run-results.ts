@@ -1,7 +1,7 @@
-import type { PreviewView, RunView } from "../../shared/api/fleet.ts";
-import { diffView } from "../../shared/api/rollout.ts";
+import type { PreviewView, RunView } from "../../shared/contract/api/fleet.ts";
+import { diffView } from "../../shared/contract/api/rollout.ts";
+import { diffLines } from "../../shared/contract/messages/diff.ts";
 import { AppError } from "../../shared/errors.ts";
-import { diffLines } from "../../shared/messages/diff.ts";
 import type { HubClient } from "../hub-client.ts";
 import { formatTable } from "../output/table.ts";
 

@@ -1,5 +1,5 @@
-import type { FindingView } from "../../shared/api/finding.ts";
-import type { JoinBatchView } from "../../shared/api/joins.ts";
+import type { FindingView } from "../../shared/contract/api/finding.ts";
+import type { JoinBatchView } from "../../shared/contract/api/joins.ts";
 import type { Finding } from "../../shared/findings/causes.ts";
 import { endingCertificate, SOON_MS } from "../../shared/findings/fleet-findings.ts";
 

@@ -1,6 +1,6 @@
 import { basename, dirname, join } from "node:path";
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import type { Rollout } from "../../shared/documents/rollout.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
+import type { Rollout } from "../../shared/contract/documents/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";

@@ -5,8 +5,8 @@
 
 import { diffArrays } from "diff";
 import { stringify } from "yaml";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { jsonPointer } from "../../shared/documents/validate.ts";
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import { jsonPointer } from "../../shared/contract/documents/validate.ts";
 import type { Difference } from "../../shared/kubernetes/json-differences.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../shared/kubernetes/kube-object.ts";
 import { ownValue } from "../../shared/own-value.ts";

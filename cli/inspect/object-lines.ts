@@ -1,7 +1,7 @@
 /** This file shows the fields of one new or changed object. */
 
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { jsonPointer } from "../../shared/documents/validate.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { jsonPointer } from "../../shared/contract/documents/validate.ts";
 import { isJsonObject, type Json, type JsonObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { type ChangeLine, type FieldChange, fieldChanges, formatChange, weighted, yamlLines } from "./field-changes.ts";
 

@@ -1,6 +1,6 @@
 /** This file finds which object of one version follows which of another, and what that restarts. */
 
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { formatRef, type JsonObject, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { ALL_KEYS, configReadsOf, isRestartable, restartAnnotationOf } from "../../shared/render/config-readers.ts";
 

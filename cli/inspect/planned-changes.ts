@@ -1,13 +1,13 @@
 import { join } from "node:path";
-import type { FleetExport } from "../../shared/api/fleet-export.ts";
-import type { Rollout } from "../../shared/documents/rollout.ts";
+import type { FleetExport } from "../../shared/contract/api/fleet-export.ts";
+import type { Rollout } from "../../shared/contract/documents/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
+import { downloadLines } from "../features/images/download-size.ts";
+import { hubImages } from "../features/images/hub-images.ts";
+import { imageMirrorOf } from "../features/images/version-images.ts";
 import { openRepository } from "../git/repository.ts";
 import type { HubClient } from "../hub-client.ts";
-import { downloadLines } from "../images/download-size.ts";
-import { hubImages } from "../images/hub-images.ts";
-import { imageMirrorOf } from "../images/version-images.ts";
 import { readText } from "../sign/signed-files.ts";
 import { type BundleVersion, DELETES, diffBundles, removalEffect } from "./diff-bundles.ts";
 import { findVersion } from "./versions.ts";

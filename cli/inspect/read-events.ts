@@ -1,4 +1,4 @@
-import type { EventView } from "../../shared/api/fleet.ts";
+import type { EventView } from "../../shared/contract/api/fleet.ts";
 import type { HubClient } from "../hub-client.ts";
 
 interface Wanted {

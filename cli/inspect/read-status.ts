@@ -1,4 +1,4 @@
-import { type StatusView, statusView } from "../../shared/api/status.ts";
+import { type StatusView, statusView } from "../../shared/contract/api/status.ts";
 import type { HubClient } from "../hub-client.ts";
 
 export function readStatus(hub: HubClient): Promise<StatusView> {

@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { formatSelector } from "../../shared/documents/format-selector.ts";
-import type { Labels } from "../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import { withSecrets } from "../../shared/documents/site-secrets.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { formatSelector } from "../../shared/contract/documents/format-selector.ts";
+import type { Labels } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import { withSecrets } from "../../shared/contract/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { render } from "../../shared/render/render.ts";

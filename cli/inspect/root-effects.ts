@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import type { RootDocument } from "../../shared/documents/root.ts";
+import type { RootDocument } from "../../shared/contract/documents/root.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";

@@ -1,5 +1,5 @@
+import { ROOT_NAMESPACE, type RootDocument } from "../../shared/contract/documents/root.ts";
 import { fingerprint, type PublicKey } from "../../shared/crypto/ssh-public-key.ts";
-import { ROOT_NAMESPACE, type RootDocument } from "../../shared/documents/root.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { parseRoot, type TrustedRoot } from "../../shared/verify/root.ts";

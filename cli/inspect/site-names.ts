@@ -1,9 +1,9 @@
 /** Every command that takes a site takes its id or its display name. An id always wins. */
 
-import type { SiteView } from "../../shared/api/fleet.ts";
-import { siteList } from "../../shared/api/site.ts";
 import { closestMatch } from "../../shared/closest-match.ts";
-import { siteId } from "../../shared/documents/schema-types.ts";
+import type { SiteView } from "../../shared/contract/api/fleet.ts";
+import { siteList } from "../../shared/contract/api/site.ts";
+import { siteId } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { hasName } from "../../shared/findings/site-filter.ts";
 import { HubClient } from "../hub-client.ts";

@@ -1,4 +1,4 @@
-import { type SiteList, type SiteRow, siteList } from "../../shared/api/site.ts";
+import { type SiteList, type SiteRow, siteList } from "../../shared/contract/api/site.ts";
 import { type SiteFilter } from "../../shared/findings/site-filter.ts";
 import type { HubClient } from "../hub-client.ts";
 

@@ -1,6 +1,6 @@
-import type { FindingView } from "../../shared/api/finding.ts";
-import type { SiteView } from "../../shared/api/fleet.ts";
-import type { SiteRow } from "../../shared/api/site.ts";
+import type { FindingView } from "../../shared/contract/api/finding.ts";
+import type { SiteView } from "../../shared/contract/api/fleet.ts";
+import type { SiteRow } from "../../shared/contract/api/site.ts";
 import { detailOf, siteRowOf } from "../../shared/findings/causes.ts";
 import { STATE_LABELS, shownState, worstFirst } from "../../shared/findings/site-state.ts";
 import { groupOf } from "../../shared/findings/state-groups.ts";

@@ -1,6 +1,6 @@
 /** This file says beforehand which sites need steps, from the hub's export of the fleet. */
-import type { FleetExport } from "../../shared/api/fleet-export.ts";
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import type { FleetExport } from "../../shared/contract/api/fleet-export.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { type PathVersion, type UpgradePath, upgradePath } from "../../shared/verify/upgrade-path.ts";
 

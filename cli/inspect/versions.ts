@@ -1,7 +1,7 @@
 import { join } from "node:path";
+import { BUNDLE_NAMESPACE, type BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { delegationFor } from "../../shared/contract/documents/root.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { BUNDLE_NAMESPACE, type BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { delegationFor } from "../../shared/documents/root.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";

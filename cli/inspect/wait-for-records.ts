@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { siteDetails } from "../../shared/api/site.ts";
+import { siteDetails } from "../../shared/contract/api/site.ts";
+import { parseCanonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { SITE_MAX_BYTES, type SiteRecord, siteRecord } from "../../shared/contract/documents/site-record.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
-import { SITE_MAX_BYTES, type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import { siteOfPath } from "../../shared/repository/document-files.ts";
 import { recordBranch } from "../../shared/source/source.ts";

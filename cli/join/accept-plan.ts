@@ -1,5 +1,5 @@
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import type { JoinStatement } from "../../shared/messages/join.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import type { JoinStatement } from "../../shared/contract/messages/join.ts";
 import type { Candidates } from "./candidates.ts";
 import { type JoiningBox, matchBoxes } from "./match-boxes.ts";
 import type { ListedSite } from "./site-list.ts";

@@ -1,5 +1,5 @@
 import { closestMatch, editDistance } from "../../shared/closest-match.ts";
-import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
+import { delegationFor, type RootDocument } from "../../shared/contract/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { combineErrors } from "../build/error-list.ts";

@@ -1,6 +1,6 @@
+import type { JoinRequest, JoinStatement } from "../../shared/contract/messages/join.ts";
 import { openJoinRequest, parseStatement } from "../../shared/crypto/join-secret.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
-import type { JoinRequest, JoinStatement } from "../../shared/messages/join.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import type { JoinBatch } from "./join-files.ts";
 import type { JoiningBox } from "./match-boxes.ts";

@@ -1,4 +1,4 @@
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { gitText } from "../git/run-git.ts";
 
 const PATCHES = ["log", "--format=", "--patch", "--text", "--no-color", "--no-ext-diff", "--no-textconv"];

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { type JoinFile, joinFile } from "../../shared/documents/join-file.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { type JoinFile, joinFile } from "../../shared/contract/documents/join-file.ts";
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";

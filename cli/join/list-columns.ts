@@ -1,5 +1,5 @@
 import { editDistance } from "../../shared/closest-match.ts";
-import { dnsLabel, labelKey, variableName } from "../../shared/documents/schema-types.ts";
+import { dnsLabel, labelKey, variableName } from "../../shared/contract/documents/schema-types.ts";
 
 /** This file interprets the header of a list of sites. */
 

@@ -1,4 +1,4 @@
-import type { JoinStatement } from "../../shared/messages/join.ts";
+import type { JoinStatement } from "../../shared/contract/messages/join.ts";
 import type { ListedSite } from "./site-list.ts";
 
 /** Describes a machine that asks to join, and whose statement is verified. */

@@ -1,5 +1,10 @@
-import { AGENT_NAMESPACE, delegationFor, type RootDocument, webAddressOf } from "../../shared/documents/root.ts";
-import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import {
+  AGENT_NAMESPACE,
+  delegationFor,
+  type RootDocument,
+  webAddressOf,
+} from "../../shared/contract/documents/root.ts";
+import { matchesAnyPattern } from "../../shared/contract/documents/schema-types.ts";
 import type { ListedSite } from "./site-list.ts";
 
 type Hub = RootDocument["hubs"][number];

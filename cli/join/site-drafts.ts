@@ -1,8 +1,8 @@
-import type { FleetExport } from "../../shared/api/fleet-export.ts";
-import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
-import { descriptionOf, withDescription } from "../../shared/documents/site-details.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import { NO_SECRETS, withSecrets } from "../../shared/documents/site-secrets.ts";
+import type { FleetExport } from "../../shared/contract/api/fleet-export.ts";
+import { compareVersionOrder, type VersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import { descriptionOf, withDescription } from "../../shared/contract/documents/site-details.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import { NO_SECRETS, withSecrets } from "../../shared/contract/documents/site-secrets.ts";
 import type { SiteDraft } from "../sign/write-site-records.ts";
 import type { AcceptedBox } from "./accept-plan.ts";
 import type { ListedSite } from "./site-list.ts";

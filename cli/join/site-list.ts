@@ -1,8 +1,8 @@
 import * as z from "zod/mini";
-import { bundlePattern, dnsLabel, type Labels, labels, siteId } from "../../shared/documents/schema-types.ts";
-import { detailText } from "../../shared/documents/site-details.ts";
-import { type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";
-import { parseJsonPointer, validationIssues } from "../../shared/documents/validate.ts";
+import { bundlePattern, dnsLabel, type Labels, labels, siteId } from "../../shared/contract/documents/schema-types.ts";
+import { detailText } from "../../shared/contract/documents/site-details.ts";
+import { type SiteRecord, siteRecord } from "../../shared/contract/documents/site-record.ts";
+import { parseJsonPointer, validationIssues } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { combineErrors } from "../build/error-list.ts";
 import type { DeclaredVariables } from "../inspect/declared-versions.ts";

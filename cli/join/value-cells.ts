@@ -1,6 +1,6 @@
 /** This file reads and writes the cells of a list of sites that hold the values of variables. */
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import type { VariableDeclaration } from "../../shared/documents/variable.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import type { VariableDeclaration } from "../../shared/contract/documents/variable.ts";
 import type { Value } from "../../shared/render/variable-values.ts";
 
 const QUOTED = /^"(?:[^"\\\p{Cc}]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*"$/u;

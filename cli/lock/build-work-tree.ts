@@ -1,4 +1,4 @@
-import type { RootDocument } from "../../shared/documents/root.ts";
+import type { RootDocument } from "../../shared/contract/documents/root.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { type BuiltBundle, tryBuild } from "../build/build-bundle.ts";

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join, posix } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { variableName } from "../../shared/documents/schema-types.ts";
+import { variableName } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { isNamespaced } from "../../shared/render/delegation-check.ts";
 import { readBundle } from "../build/build-bundle.ts";

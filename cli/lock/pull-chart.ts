@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import * as z from "zod/mini";
-import { validate } from "../../shared/documents/validate.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { RepositoryChart } from "../build/content/chart-source.ts";
 import { findHelm } from "../build/content/helm.ts";

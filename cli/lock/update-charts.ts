@@ -1,5 +1,5 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { parseJsonPointer } from "../../shared/documents/validate.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { parseJsonPointer } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { readBundleSource } from "../build/bundle-source.ts";

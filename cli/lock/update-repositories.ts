@@ -1,6 +1,6 @@
 /** This file writes the content that a bundle takes from other Git repositories into a draft. */
 import { join, posix } from "node:path";
-import { parseJsonPointer } from "../../shared/documents/validate.ts";
+import { parseJsonPointer } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
@@ -12,10 +12,10 @@ import { type Draft, withEdits, withFile } from "../checkout/draft.ts";
 import { editYaml } from "../checkout/edit-yaml.ts";
 import type { CliContext } from "../context.ts";
 import { withDetails } from "../error-details.ts";
+import { type Locking, lockCommit } from "../features/repositories/lock-commit.ts";
+import { RemoteRepositories } from "../features/repositories/remote-repositories.ts";
 import { filesAt, readCommittedText, repositoryName } from "../git/repository.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
-import { type Locking, lockCommit } from "../repositories/lock-commit.ts";
-import { RemoteRepositories } from "../repositories/remote-repositories.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { pullChart } from "./pull-chart.ts";
 import type { Refresh } from "./update-charts.ts";

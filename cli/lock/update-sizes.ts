@@ -6,7 +6,7 @@ import type { ObjectFile } from "../build/content/manifests.ts";
 import { type ImageLock, imagesInFiles } from "../build/images/lock-file.ts";
 import { isExampleImage, RegistryClient } from "../build/images/registry-client.ts";
 import type { CliContext } from "../context.ts";
-import { fetchDocument } from "../images/publish-images.ts";
+import { fetchDocument } from "../features/images/publish-images.ts";
 
 /** The agent runs on these platforms. */
 const PLATFORMS = ["linux/amd64", "linux/arm64"];

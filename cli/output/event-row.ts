@@ -1,4 +1,4 @@
-import type { EventView } from "../../shared/api/fleet.ts";
+import type { EventView } from "../../shared/contract/api/fleet.ts";
 import { eventText, releaseName } from "../../shared/texts/labels.ts";
 import { formatLogTime } from "../../shared/texts/time-text.ts";
 import type { Cell } from "./table.ts";

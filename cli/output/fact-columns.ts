@@ -1,5 +1,5 @@
-import type { FactsView } from "../../shared/api/facts.ts";
-import type { SiteRow } from "../../shared/api/site.ts";
+import type { FactsView } from "../../shared/contract/api/facts.ts";
+import type { SiteRow } from "../../shared/contract/api/site.ts";
 import { type Cause, detailOf } from "../../shared/findings/causes.ts";
 import { NODE_TRAITS } from "../../shared/texts/facts-text.ts";
 

@@ -1,13 +1,13 @@
 import { rmdir } from "node:fs/promises";
 import { join, posix } from "node:path";
+import { DRIVE_PATHS } from "../../shared/contract/messages/drive.ts";
 import { AppError } from "../../shared/errors.ts";
 import { openRegularFile } from "../../shared/files/regular-file.ts";
 import { unfinishedPath } from "../../shared/files/unfinished-path.ts";
 import { listFirst } from "../../shared/list-first.ts";
-import { DRIVE_PATHS } from "../../shared/messages/drive.ts";
 import type { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
 import { mirrorPath } from "../../shared/source/mirror-layout.ts";
-import { folderImages, type ImageMirror } from "../images/image-mirror.ts";
+import { folderImages, type ImageMirror } from "../features/images/image-mirror.ts";
 import { filesOfUnlistedDrive } from "./unlisted-drive.ts";
 
 /** Lists the files that Skerry has written to a drive, one on each line. */

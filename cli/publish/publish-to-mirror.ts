@@ -1,5 +1,5 @@
+import { dnsLabel } from "../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { TrustDocument } from "../../shared/mirror/document-files.ts";

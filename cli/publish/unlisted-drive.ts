@@ -1,5 +1,5 @@
+import { DRIVE_PATHS, driveAssignmentPath } from "../../shared/contract/messages/drive.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
-import { DRIVE_PATHS, driveAssignmentPath } from "../../shared/messages/drive.ts";
 import { imageParts, readImageDocument } from "../../shared/mirror/image-parts.ts";
 import { packedNames } from "../../shared/mirror/mirror-documents.ts";
 import type { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";

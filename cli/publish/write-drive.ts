@@ -1,12 +1,12 @@
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative, sep } from "node:path";
-import type { DriveContent } from "../../shared/api/drives.ts";
+import type { DriveContent } from "../../shared/contract/api/drives.ts";
+import { DRIVE_PATHS, driveAssignmentPath, driveRecordPath } from "../../shared/contract/messages/drive.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { compressZstd } from "../../shared/files/zstd.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
 import { listFirst } from "../../shared/list-first.ts";
-import { DRIVE_PATHS, driveAssignmentPath, driveRecordPath } from "../../shared/messages/drive.ts";
 import type { CompleteVersion } from "../../shared/mirror/deltas.ts";
 import { packedNames, writeIndex } from "../../shared/mirror/mirror-documents.ts";
 import { MirrorFolder, withMirrorLock } from "../../shared/mirror/mirror-folder.ts";
@@ -17,11 +17,11 @@ import { mirrorSource } from "../../shared/source/mirror-source.ts";
 import { PACKED_DOCUMENT_MAX_BYTES } from "../../shared/source/packed-document.ts";
 import { RegistryClient } from "../build/images/registry-client.ts";
 import type { CliContext } from "../context.ts";
+import { hubImages } from "../features/images/hub-images.ts";
+import { formatBytes, type ImageMirror, readFileOf } from "../features/images/image-mirror.ts";
+import { type ImagePublisherDeps, publishImages } from "../features/images/publish-images.ts";
+import { imageMirrorOf } from "../features/images/version-images.ts";
 import type { HubClient } from "../hub-client.ts";
-import { hubImages } from "../images/hub-images.ts";
-import { formatBytes, type ImageMirror, readFileOf } from "../images/image-mirror.ts";
-import { type ImagePublisherDeps, publishImages } from "../images/publish-images.ts";
-import { imageMirrorOf } from "../images/version-images.ts";
 import { replaceDriveFiles } from "./drive-folder.ts";
 
 export interface Drive {

@@ -1,10 +1,10 @@
 /** This file changes many site records at once, starting from what their signers signed before. */
 
 import { join } from "node:path";
+import { canonicalJson, equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { SITE_NAMESPACE, type SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import { NO_SECRETS, secretsOf } from "../../shared/contract/documents/site-secrets.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
-import { SITE_NAMESPACE, type SiteRecord } from "../../shared/documents/site-record.ts";
-import { NO_SECRETS, secretsOf } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { listFirst } from "../../shared/list-first.ts";

@@ -1,10 +1,14 @@
 /** This file says what new labels mean for the bundles of the sites, before they are signed. */
 
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { formatSelector } from "../../shared/documents/format-selector.ts";
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import { compareVersionOrder, type LabelSelector, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { formatSelector } from "../../shared/contract/documents/format-selector.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
+import {
+  compareVersionOrder,
+  type LabelSelector,
+  matchesAnyPattern,
+} from "../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { siteId } from "../../shared/documents/schema-types.ts";
-import { descriptionOf } from "../../shared/documents/site-details.ts";
+import { siteId } from "../../shared/contract/documents/schema-types.ts";
+import { descriptionOf } from "../../shared/contract/documents/site-details.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { hasName } from "../../shared/findings/site-filter.ts";
 import { siteOfPath } from "../../shared/repository/document-files.ts";

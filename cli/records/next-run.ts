@@ -1,6 +1,6 @@
 /** This file says how changed site records reach the sites, which depends on the rollout's run. */
 
-import type { RunView } from "../../shared/api/fleet.ts";
+import type { RunView } from "../../shared/contract/api/fleet.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { command } from "../../shared/texts/behind-reasons.ts";
 

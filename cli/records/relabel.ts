@@ -1,6 +1,6 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import { type Labels, labelKey, labels as labelsSchema } from "../../shared/documents/schema-types.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
+import { type Labels, labelKey, labels as labelsSchema } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
 

@@ -1,10 +1,10 @@
 /** This file reads the arguments of `site set`, and applies them to the values of a record. */
 import { closestMatch } from "../../shared/closest-match.ts";
-import { NETWORK_BUNDLE } from "../../shared/documents/network-settings.ts";
-import { dnsLabel, variableName } from "../../shared/documents/schema-types.ts";
-import { DETAILS_KEY } from "../../shared/documents/site-details.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import { SECRETS_KEY } from "../../shared/documents/site-secrets.ts";
+import { NETWORK_BUNDLE } from "../../shared/contract/documents/network-settings.ts";
+import { dnsLabel, variableName } from "../../shared/contract/documents/schema-types.ts";
+import { DETAILS_KEY } from "../../shared/contract/documents/site-details.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import { SECRETS_KEY } from "../../shared/contract/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Value } from "../../shared/render/variable-values.ts";

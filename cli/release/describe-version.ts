@@ -1,6 +1,6 @@
 /** This file says what a version changes, in the same words for `release`, `plan` and `apply`. */
 
-import type { Rollout } from "../../shared/documents/rollout.ts";
+import type { Rollout } from "../../shared/contract/documents/rollout.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { replicasOfWorkloads, runsPods } from "../../shared/kubernetes/runs-pods.ts";
 import { ownValue } from "../../shared/own-value.ts";

@@ -1,6 +1,11 @@
 import { join } from "node:path";
-import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
-import { AGENT_NAMESPACE, type Delegation, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
+import { BUNDLE_NAMESPACE } from "../../shared/contract/documents/bundle-manifest.ts";
+import {
+  AGENT_NAMESPACE,
+  type Delegation,
+  delegationFor,
+  type RootDocument,
+} from "../../shared/contract/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { isHigherVersion } from "../../shared/semver.ts";

@@ -4,9 +4,9 @@
  */
 
 import { parseDocument } from "yaml";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { duration } from "../../shared/documents/schema-types.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { duration } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { compareVersions } from "../../shared/version-order.ts";
 import { followedPaths } from "../build/content/hotfix-files.ts";

@@ -1,8 +1,8 @@
 /** This file checks a planned release and shows it, before anything is written or signed. */
 
-import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
-import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
-import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { BUNDLE_NAMESPACE } from "../../shared/contract/documents/bundle-manifest.ts";
+import { delegationFor, type RootDocument } from "../../shared/contract/documents/root.ts";
+import { matchesAnyPattern } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
@@ -17,10 +17,10 @@ import type { SigningRule } from "../checkout/own-keys.ts";
 import { printCommit } from "../checkout/print-commit.ts";
 import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
-import { verifyImageSignatures } from "../images/verify-signatures.ts";
-import type { MirrorOptions } from "../images/version-images.ts";
+import { verifyImageSignatures } from "../features/images/verify-signatures.ts";
+import type { MirrorOptions } from "../features/images/version-images.ts";
+import { judgeByPolicies } from "../features/policies/enforce-policies.ts";
 import { type ChangeLine, foldLongValues } from "../inspect/field-changes.ts";
-import { judgeByPolicies } from "../policies/enforce-policies.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readSiteRecords } from "../sign/write-site-records.ts";
 import { checkImages } from "./checks/check-images.ts";

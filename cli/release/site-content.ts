@@ -1,5 +1,5 @@
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import type { LabelSelector } from "../../shared/documents/schema-types.ts";
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import type { LabelSelector } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatRef, identityOf, type Json, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { actionOfFile } from "../../shared/render/action-jobs.ts";

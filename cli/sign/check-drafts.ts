@@ -1,8 +1,8 @@
 /** `site sign` signs drafts as they are, so this file compares them with what was last signed. */
 
 import { join } from "node:path";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";

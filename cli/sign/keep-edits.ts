@@ -3,7 +3,7 @@
  * meantime changes only its own part of the draft, so that these edits stay.
  */
 
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { isJsonObject } from "../../shared/kubernetes/kube-object.ts";
 import { ownValue } from "../../shared/own-value.ts";
 

@@ -1,6 +1,6 @@
 /** This file finds roots and site records that were signed but are missing from the checkout. */
 
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { siteOfPath } from "../../shared/repository/document-files.ts";

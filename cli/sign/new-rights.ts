@@ -1,6 +1,6 @@
-import { type Delegation, PRIVILEGED_KIND, type RootDocument } from "../../shared/documents/root.ts";
-import { overlapsAnyPattern } from "../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import { type Delegation, PRIVILEGED_KIND, type RootDocument } from "../../shared/contract/documents/root.ts";
+import { overlapsAnyPattern } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../shared/kubernetes/cluster-scoped-kinds.ts";
 import { BUILT_IN } from "../../shared/render/merge-keys.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";

@@ -4,7 +4,7 @@
  */
 import { resolve } from "node:path";
 import * as z from "zod/mini";
-import { textPattern } from "../../shared/documents/schema-types.ts";
+import { textPattern } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { shellLine } from "../../shared/shell-line.ts";

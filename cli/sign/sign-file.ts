@@ -1,9 +1,9 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { RootDocument, SigningRole } from "../../shared/contract/documents/root.ts";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
 import { type PublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
-import type { RootDocument, SigningRole } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { Progress } from "../output/progress.ts";

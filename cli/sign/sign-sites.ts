@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { type Document, parseDocument } from "yaml";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import { SITE_NAMESPACE, type SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import type { AgeIdentity } from "../../shared/crypto/age-key.ts";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import { SITE_NAMESPACE, type SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";

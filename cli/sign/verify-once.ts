@@ -1,7 +1,7 @@
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { verifySsh } from "../../shared/crypto/sshsig.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { parseSiteRecord, verifySiteRecord } from "../../shared/verify/site-record.ts";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { canonicalJson, equalJson, parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
-import { type FleetHead, fleetHead, HEAD_MAX_BYTES } from "../../shared/documents/fleet-head.ts";
-import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
-import { validate } from "../../shared/documents/validate.ts";
+import { canonicalJson, equalJson, parseCanonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { type FleetHead, fleetHead, HEAD_MAX_BYTES } from "../../shared/contract/documents/fleet-head.ts";
+import { compareVersionOrder, type VersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";

@@ -1,15 +1,15 @@
 import { join } from "node:path";
-import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { canonicalJson, parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
-import { rolloutFile } from "../../shared/documents/rollout.ts";
+import { canonicalJson, parseCanonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { rolloutFile } from "../../shared/contract/documents/rollout.ts";
 import {
   ROLLOUT_AUTHORIZATION_MAX_BYTES,
   ROLLOUT_AUTHORIZATION_NAMESPACE,
   type RolloutAuthorization,
   rolloutAuthorization,
-} from "../../shared/documents/rollout-authorization.ts";
-import { dnsLabel as nameSchema } from "../../shared/documents/schema-types.ts";
-import { validate } from "../../shared/documents/validate.ts";
+} from "../../shared/contract/documents/rollout-authorization.ts";
+import { dnsLabel as nameSchema } from "../../shared/contract/documents/schema-types.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import type { Journal } from "../../shared/ports.ts";

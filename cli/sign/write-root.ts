@@ -1,9 +1,9 @@
 import { dirname, join, resolve } from "node:path";
 import * as z from "zod/mini";
+import { canonicalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { type RootDocument, rootDocument } from "../../shared/contract/documents/root.ts";
 import { formatPublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { parsePublicKeyFile } from "../../shared/crypto/ssh-public-key-file.ts";
-import { canonicalJson } from "../../shared/documents/canonical-json.ts";
-import { type RootDocument, rootDocument } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { certificatesIn } from "../../shared/http/pinned-certificate.ts";

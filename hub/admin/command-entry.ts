@@ -1,6 +1,6 @@
 import { userInfo } from "node:os";
 import type { AuditEntry } from "../../shared/audit/entry.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 
 type Change = Pick<AuditEntry, "action" | "target" | "before" | "after">;
 

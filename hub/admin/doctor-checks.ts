@@ -11,8 +11,8 @@ import { dependencyFinding, isTried } from "../../shared/texts/dependency-text.t
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";
 import { certificateAlertMs, databaseFile, type HubConfig, plainPorts, readAssignKey, readToken } from "../config.ts";
-import { allParts, findDamage, isLayer } from "../mirror/find-damage.ts";
-import { freeSpaceOf } from "../mirror/mirror-watch.ts";
+import { allParts, findDamage, isLayer } from "../features/mirror/find-damage.ts";
+import { freeSpaceOf } from "../features/mirror/mirror-watch.ts";
 import { NO_ROOT, unreadableBranch } from "../repository/poll-result.ts";
 import type { FleetSource } from "../repository/repository-state.ts";
 import { addressText, listenHost } from "../tls/listen.ts";

@@ -1,7 +1,7 @@
 /** This file talks to the hub that runs on this machine with the same configuration. */
 import { hkdfSync } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { type DependencyView, dependencyList } from "../../shared/api/dependencies.ts";
+import { type DependencyView, dependencyList } from "../../shared/contract/api/dependencies.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import { checkHub } from "../../shared/http/check-server.ts";
 import { connectorOf } from "../../shared/http/connect.ts";

@@ -5,8 +5,8 @@
  */
 import type Sqlite from "better-sqlite3";
 import type { AuditEntry } from "../../shared/audit/entry.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { isCorrupt, storageError } from "../../shared/database/sqlite.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { JoinBatch } from "../joins/join-batch.ts";
 import { notice } from "../store/notice.ts";
 import type { Person, Store, Writer } from "../store/store.ts";

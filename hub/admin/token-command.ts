@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { Command } from "commander";
+import { formatSelector } from "../../shared/contract/documents/format-selector.ts";
+import { parseDuration } from "../../shared/contract/documents/parse-duration.ts";
+import { parseSelector } from "../../shared/contract/documents/parse-selector.ts";
+import { bundlePattern, dnsLabel, formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { formatSelector } from "../../shared/documents/format-selector.ts";
-import { parseDuration } from "../../shared/documents/parse-duration.ts";
-import { parseSelector } from "../../shared/documents/parse-selector.ts";
-import { bundlePattern, dnsLabel, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { describeLimits } from "../../shared/grants/grant.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";

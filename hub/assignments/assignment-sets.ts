@@ -1,5 +1,5 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { AssignmentSet } from "../../shared/messages/assignment.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { AssignmentSet } from "../../shared/contract/messages/assignment.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";
 import { type SetContent, withDesired } from "../rollout/set-items.ts";
 import type { Step } from "../rollout/step.ts";

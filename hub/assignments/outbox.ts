@@ -1,6 +1,6 @@
 import { type Backoff, backoffMs } from "../../shared/backoff.ts";
+import { topicOf } from "../../shared/contract/messages/protocol.ts";
 import { formatError } from "../../shared/errors.ts";
-import { topicOf } from "../../shared/messages/protocol.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import type { Bus } from "../broker/bus.ts";
 import type { SiteAssignment } from "../store/store.ts";

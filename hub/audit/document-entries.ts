@@ -1,9 +1,9 @@
 import type { AuditEntry } from "../../shared/audit/entry.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import type { RootDocument } from "../../shared/contract/documents/root.ts";
+import { descriptionOf } from "../../shared/contract/documents/site-details.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { RootDocument } from "../../shared/documents/root.ts";
-import { descriptionOf } from "../../shared/documents/site-details.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
 
 /** Creates the audit log's entries for signed documents that the hub has accepted. */
 

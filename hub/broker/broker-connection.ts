@@ -3,9 +3,9 @@ import type { Duplex } from "node:stream";
 import { type IPublishPacket, MqttClient } from "mqtt";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import { connectVerified } from "../../shared/http/verified-connection.ts";
-import "../../shared/messages/packet-numbers.ts";
-import { packetSizeLimit } from "../../shared/messages/packet-size-limit.ts";
-import { PACKET_MAX_BYTES } from "../../shared/messages/protocol.ts";
+import "../../shared/contract/messages/packet-numbers.ts";
+import { packetSizeLimit } from "../../shared/contract/messages/packet-size-limit.ts";
+import { PACKET_MAX_BYTES } from "../../shared/contract/messages/protocol.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
 
 export interface BrokerAccount {

@@ -3,15 +3,15 @@ import { createServer } from "node:net";
 import type { Duplex } from "node:stream";
 import { Aedes, type AuthenticateError, type Client, type PublishPacket } from "aedes";
 import { AppError, formatError, type RefusalCode } from "../../shared/errors.ts";
-import "../../shared/messages/packet-numbers.ts";
+import "../../shared/contract/messages/packet-numbers.ts";
 import {
   encodeFileAnswer,
   type FileAnswer,
   type FileRequest,
   readFileRequest,
   USE_HTTPS,
-} from "../../shared/messages/mirror-file.ts";
-import { PACKET_MAX_BYTES, topicOf } from "../../shared/messages/protocol.ts";
+} from "../../shared/contract/messages/mirror-file.ts";
+import { PACKET_MAX_BYTES, topicOf } from "../../shared/contract/messages/protocol.ts";
 import type { Log } from "../../shared/ports.ts";
 import { listen } from "../tls/listen.ts";
 import { remoteAddressOf } from "../tls/remote-address.ts";

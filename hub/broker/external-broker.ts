@@ -1,6 +1,6 @@
 import { backoffMs } from "../../shared/backoff.ts";
+import { PACKET_MAX_BYTES, topicOf } from "../../shared/contract/messages/protocol.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
-import { PACKET_MAX_BYTES, topicOf } from "../../shared/messages/protocol.ts";
 import type { Clock, Log, Random } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import { type BrokerAccount, BrokerConnection } from "./broker-connection.ts";

@@ -1,6 +1,6 @@
 import { Duplex } from "node:stream";
-import { packetSizeLimit } from "../../shared/messages/packet-size-limit.ts";
-import { UNAUTHENTICATED_PACKET_MAX_BYTES } from "../../shared/messages/protocol.ts";
+import { packetSizeLimit } from "../../shared/contract/messages/packet-size-limit.ts";
+import { UNAUTHENTICATED_PACKET_MAX_BYTES } from "../../shared/contract/messages/protocol.ts";
 
 /**
  * A socket that limits the size of packets, because aedes buffers a packet of any length until it

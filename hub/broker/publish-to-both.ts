@@ -1,4 +1,4 @@
-import { parseTopic } from "../../shared/messages/protocol.ts";
+import { parseTopic } from "../../shared/contract/messages/protocol.ts";
 import type { Bus } from "./bus.ts";
 import type { Broker } from "./embedded-broker.ts";
 

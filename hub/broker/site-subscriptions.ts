@@ -1,5 +1,5 @@
 import type { Client } from "aedes";
-import { parseTopic, TOPIC_KINDS, topicOf } from "../../shared/messages/protocol.ts";
+import { parseTopic, TOPIC_KINDS, topicOf } from "../../shared/contract/messages/protocol.ts";
 import type { Deliveries } from "./deliveries.ts";
 import { reachesRetiredSite } from "./topic-rules.ts";
 

@@ -1,4 +1,4 @@
-import { parseTopic } from "../../shared/messages/protocol.ts";
+import { parseTopic } from "../../shared/contract/messages/protocol.ts";
 
 /** Defines which topics a site may use. Each rule returns the violation, if there is one. */
 

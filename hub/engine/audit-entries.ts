@@ -1,8 +1,8 @@
 import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../../shared/audit/entry.ts";
-import { ROOT_NAMESPACE } from "../../shared/documents/root.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import { SITE_NAMESPACE } from "../../shared/documents/site-record.ts";
-import { isActionRequest, type OperationRequest } from "../../shared/messages/site-operation.ts";
+import { ROOT_NAMESPACE } from "../../shared/contract/documents/root.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import { SITE_NAMESPACE } from "../../shared/contract/documents/site-record.ts";
+import { isActionRequest, type OperationRequest } from "../../shared/contract/messages/site-operation.ts";
 import { roleSigners } from "../../shared/verify/root.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { requireThreshold } from "../../shared/verify/threshold.ts";

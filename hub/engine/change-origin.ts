@@ -1,6 +1,6 @@
-import type { ChangeOrigin, OriginKind } from "../../shared/api/change-origin.ts";
-import { compareVersionOrder, shortenDigest } from "../../shared/documents/schema-types.ts";
-import type { SiteEvent } from "../../shared/messages/event.ts";
+import type { ChangeOrigin, OriginKind } from "../../shared/contract/api/change-origin.ts";
+import { compareVersionOrder, shortenDigest } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteEvent } from "../../shared/contract/messages/event.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";

@@ -1,7 +1,7 @@
 import { AppError } from "../../shared/errors.ts";
 import { isVerbAllowed, type RunVerb } from "../../shared/run-verbs.ts";
-import { acceptEntry, entriesToAccept } from "../crashes/accept-crashes.ts";
-import type { BundleCrashes } from "../crashes/crash-entry.ts";
+import { acceptEntry, entriesToAccept } from "../features/crashes/accept-crashes.ts";
+import type { BundleCrashes } from "../features/crashes/crash-entry.ts";
 import { isSameVersion } from "../fleet/commits.ts";
 import { isRecent, isRepeated, type PastRequest, withRequest } from "../fleet/requests.ts";
 import type { RunCommand } from "../people/commands.ts";

@@ -1,8 +1,8 @@
 import type { AuditEntry } from "../../shared/audit/entry.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { type ChangedSet, changedSets } from "../assignments/assignment-sets.ts";
-import type { BundleCrashes, CrashEntry } from "../crashes/crash-entry.ts";
-import { type CrashSchedule, followCrashes } from "../crashes/follow-crashes.ts";
+import type { BundleCrashes, CrashEntry } from "../features/crashes/crash-entry.ts";
+import { type CrashSchedule, followCrashes } from "../features/crashes/follow-crashes.ts";
 import type { ReconnectStatus } from "../fleet/reconnects.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { HubFacts } from "../rollout/facts/bundle-facts.ts";

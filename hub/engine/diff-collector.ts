@@ -1,8 +1,13 @@
+import type { Answer } from "../../shared/contract/messages/protocol.ts";
 import { formatError, isRefusal } from "../../shared/errors.ts";
-import type { Answer } from "../../shared/messages/protocol.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { verifyDiff } from "../../shared/verify/diff.ts";
-import { ANSWER_TIMEOUT_MS, type DiffRequest, nextDiffRequests, RETRY_AFTER_MS } from "../preview/diff-requests.ts";
+import {
+  ANSWER_TIMEOUT_MS,
+  type DiffRequest,
+  nextDiffRequests,
+  RETRY_AFTER_MS,
+} from "../features/preview/diff-requests.ts";
 import { isFinal, type Run } from "../rollout/model/run.ts";
 import type { Batch, StoredDiff } from "../store/store.ts";
 import type { EngineState } from "./engine-state.ts";

@@ -1,10 +1,10 @@
-import type { DriveContent } from "../../shared/api/drives.ts";
+import type { DriveContent } from "../../shared/contract/api/drives.ts";
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import { type DriveAssignment, driveAssignmentChannel, type Visit } from "../../shared/contract/messages/drive.ts";
+import { type TopicKind, topicOf } from "../../shared/contract/messages/protocol.ts";
 import { encodeFrame } from "../../shared/crypto/signed-message.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
-import { type DriveAssignment, driveAssignmentChannel, type Visit } from "../../shared/messages/drive.ts";
-import { type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
 import { rememberDrive } from "../fleet/commits.ts";
 import { importReport } from "../fleet/import-report.ts";
 import type { EarlierRecord, FleetMember, Site } from "../fleet/site.ts";

@@ -1,4 +1,4 @@
-import type { DriveContent } from "../../shared/api/drives.ts";
+import type { DriveContent } from "../../shared/contract/api/drives.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";

@@ -1,4 +1,4 @@
-import type { SiteChange } from "../../shared/api/verb.ts";
+import type { SiteChange } from "../../shared/contract/api/verb.ts";
 import { AppError } from "../../shared/errors.ts";
 import { entryOf, type Freeze, isInEffect, isSameEntry, type PauseEntry } from "../fleet/pause-entry.ts";
 import { isRepeated, withRequest } from "../fleet/requests.ts";

@@ -2,7 +2,7 @@
  * A freeze is a pause of the fleet with dates. The hub stores the dates, and turns them into a
  * pause before its first decision in that period. Decisions therefore deal only with pauses.
  */
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Freeze, PauseEntry } from "../fleet/pause-entry.ts";
 import { entryOf, isInEffect, isSameEntry } from "../fleet/pause-entry.ts";

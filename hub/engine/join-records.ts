@@ -1,5 +1,5 @@
 import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../../shared/audit/entry.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
 

@@ -1,4 +1,4 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { causeName } from "../../shared/findings/compare-sites.ts";
 import { listFirst } from "../../shared/list-first.ts";

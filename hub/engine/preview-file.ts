@@ -1,4 +1,4 @@
-import type { FilePreview } from "../../shared/api/file-preview.ts";
+import type { FilePreview } from "../../shared/contract/api/file-preview.ts";
 import { AppError } from "../../shared/errors.ts";
 import { itemOf } from "../rollout/facts/evidence.ts";
 import { isProvenWave, isRollbackRun } from "../rollout/model/purpose.ts";

@@ -1,6 +1,6 @@
+import type { SiteEvent } from "../../shared/contract/messages/event.ts";
+import type { Ack, Answer, Hello } from "../../shared/contract/messages/protocol.ts";
 import { AppError, type ErrorCode, formatError, isRefusal } from "../../shared/errors.ts";
-import type { SiteEvent } from "../../shared/messages/event.ts";
-import type { Ack, Answer, Hello } from "../../shared/messages/protocol.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { applyMessage } from "../fleet/apply-message.ts";
 import { cloneProblem, recordBoot } from "../fleet/clones.ts";

@@ -1,5 +1,5 @@
-import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
-import { type Ack, topicOf } from "../../shared/messages/protocol.ts";
+import { matchesAnyPattern } from "../../shared/contract/documents/schema-types.ts";
+import { type Ack, topicOf } from "../../shared/contract/messages/protocol.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { VERSION } from "../../shared/version.ts";
 import { Outbox } from "../assignments/outbox.ts";

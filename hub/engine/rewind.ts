@@ -4,7 +4,7 @@
  * until the clock had caught up. This file therefore moves such times into the past, and keeps
  * their order.
  */
-import { durationMs } from "../../shared/documents/schema-types.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import type { Site } from "../fleet/site.ts";
 import type { Run } from "../rollout/model/run.ts";
 import type { SiteProgress } from "../rollout/model/site-progress.ts";

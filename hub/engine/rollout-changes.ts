@@ -1,6 +1,6 @@
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import type { Rollout } from "../../shared/documents/rollout.ts";
-import { shortenDigest } from "../../shared/documents/schema-types.ts";
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import type { Rollout } from "../../shared/contract/documents/rollout.ts";
+import { shortenDigest } from "../../shared/contract/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { runsPods } from "../../shared/kubernetes/runs-pods.ts";
 import { ownValue } from "../../shared/own-value.ts";

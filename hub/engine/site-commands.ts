@@ -1,5 +1,5 @@
+import { describeSuspensions } from "../../shared/contract/messages/suspension.ts";
 import { AppError } from "../../shared/errors.ts";
-import { describeSuspensions } from "../../shared/messages/suspension.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { SITE_VERBS } from "../../shared/run-verbs.ts";
 import { isRepeated } from "../fleet/requests.ts";

@@ -1,11 +1,11 @@
-import type { JoinBatchView, JoinList, NewJoinBatch } from "../../shared/api/joins.ts";
 import type { Origin } from "../../shared/audit/entry.ts";
+import type { JoinBatchView, JoinList, NewJoinBatch } from "../../shared/contract/api/joins.ts";
+import { canonicalJson, equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import type { JoinStatement } from "../../shared/contract/messages/join.ts";
+import { toRelay } from "../../shared/contract/messages/relayed-documents.ts";
 import { joinTokenHash, parseStatement } from "../../shared/crypto/join-secret.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
-import type { JoinStatement } from "../../shared/messages/join.ts";
-import { toRelay } from "../../shared/messages/relayed-documents.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";

@@ -1,6 +1,6 @@
-import type { EventBatch, EventKind, SiteEvent } from "../../shared/messages/event.ts";
-import type { Answer, Hello, Presence } from "../../shared/messages/protocol.ts";
-import type { Report } from "../../shared/messages/report.ts";
+import type { EventBatch, EventKind, SiteEvent } from "../../shared/contract/messages/event.ts";
+import type { Answer, Hello, Presence } from "../../shared/contract/messages/protocol.ts";
+import type { Report } from "../../shared/contract/messages/report.ts";
 import { rememberCommits } from "./commits.ts";
 import { completeReport, isShortReport } from "./complete-report.ts";
 import { rememberCrashes } from "./earlier-crashes.ts";

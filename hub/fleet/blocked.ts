@@ -1,7 +1,7 @@
-import { compareVersionOrder, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder, shortenDigest } from "../../shared/contract/documents/schema-types.ts";
+import { type BlockedVersion, type BlockReason } from "../../shared/contract/messages/blocked.ts";
+import type { SiteEvent } from "../../shared/contract/messages/event.ts";
 import { type ErrorCode } from "../../shared/errors.ts";
-import { type BlockedVersion, type BlockReason } from "../../shared/messages/blocked.ts";
-import type { SiteEvent } from "../../shared/messages/event.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Assigned, Site } from "./site.ts";
 

@@ -1,5 +1,5 @@
+import { isHealthy, isKnownState, isSettled, type ReportItem } from "../../shared/contract/messages/report.ts";
 import { NO_ROOM } from "../../shared/kubernetes/pod-room.ts";
-import { isHealthy, isKnownState, isSettled, type ReportItem } from "../../shared/messages/report.ts";
 import type { Site } from "./site.ts";
 
 /** Whether the site has finished its update of this bundle, and the bundle is not healthy. */

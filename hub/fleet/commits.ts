@@ -1,5 +1,5 @@
-import { shortenDigest } from "../../shared/documents/schema-types.ts";
-import { isSettled, type Report, type ReportItem } from "../../shared/messages/report.ts";
+import { shortenDigest } from "../../shared/contract/documents/schema-types.ts";
+import { isSettled, type Report, type ReportItem } from "../../shared/contract/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Commit, DriveEntry, Site } from "./site.ts";
 

@@ -1,4 +1,4 @@
-import { allCrashes, type CrashSeries, type ReportedCrashes } from "../../shared/messages/crashes.ts";
+import { allCrashes, type CrashSeries, type ReportedCrashes } from "../../shared/contract/messages/crashes.ts";
 
 const DAY = 86_400;
 /** A version must crash this many times as often as the past predicts. */

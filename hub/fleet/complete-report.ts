@@ -2,9 +2,9 @@
  * A report may leave out what the hub already knows. This file fills in the last values, so that
  * the rest of the hub sees a whole report.
  */
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { CrashSeries, ReportedCrashes } from "../../shared/messages/crashes.ts";
-import { isHealthy, isReportOf, type Report, type ReportItem } from "../../shared/messages/report.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import type { CrashSeries, ReportedCrashes } from "../../shared/contract/messages/crashes.ts";
+import { isHealthy, isReportOf, type Report, type ReportItem } from "../../shared/contract/messages/report.ts";
 import { isSameVersion } from "./commits.ts";
 import type { Site } from "./site.ts";
 

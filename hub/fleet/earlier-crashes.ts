@@ -1,5 +1,5 @@
-import { allCrashes, type CrashPeriod } from "../../shared/messages/crashes.ts";
-import { isSettled, type Report } from "../../shared/messages/report.ts";
+import { allCrashes, type CrashPeriod } from "../../shared/contract/messages/crashes.ts";
+import { isSettled, type Report } from "../../shared/contract/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { isSameVersion, versionKey } from "./commits.ts";
 import { comparedCrashes, countsFurtherFailures } from "./compared-crashes.ts";

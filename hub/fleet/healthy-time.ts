@@ -1,4 +1,4 @@
-import { isSettled, type Report, type ReportItem } from "../../shared/messages/report.ts";
+import { isSettled, type Report, type ReportItem } from "../../shared/contract/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Site } from "./site.ts";
 

@@ -1,5 +1,5 @@
-import type { SiteEvent } from "../../shared/messages/event.ts";
-import type { Report } from "../../shared/messages/report.ts";
+import type { SiteEvent } from "../../shared/contract/messages/event.ts";
+import type { Report } from "../../shared/contract/messages/report.ts";
 import { applyMessage } from "./apply-message.ts";
 import { countRows } from "./daily-limit.ts";
 import type { Site } from "./site.ts";

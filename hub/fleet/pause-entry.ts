@@ -1,4 +1,4 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 
 /** Describes one pause of the whole fleet, or a freeze that is in effect. */
 export interface PauseEntry {

@@ -1,5 +1,5 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { Report, ReportedState, ReportItem } from "../../shared/messages/report.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import type { Report, ReportedState, ReportItem } from "../../shared/contract/messages/report.ts";
 
 /**
  * People repeat a request when its answer was lost. The repetition must not end another pause or

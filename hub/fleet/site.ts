@@ -1,5 +1,5 @@
-import type { SiteDescription } from "../../shared/documents/site-details.ts";
-import type { Report } from "../../shared/messages/report.ts";
+import type { SiteDescription } from "../../shared/contract/documents/site-details.ts";
+import type { Report } from "../../shared/contract/messages/report.ts";
 import type { PlanSite, Target } from "../../shared/waves/plan.ts";
 import type { PastRequest } from "./requests.ts";
 

@@ -3,7 +3,7 @@
  * from reports and connections. Trouble that still lasts is in the site's presence and outages, and
  * becomes a span when it ends. The gates, the pages and the alerts all read it here.
  */
-import { isHealthy, isSettled, type Report, type ReportItem } from "../../shared/messages/report.ts";
+import { isHealthy, isSettled, type Report, type ReportItem } from "../../shared/contract/messages/report.ts";
 import { isUnderUpdate, stateSince } from "./bundle-health.ts";
 import type { Outage, Site, Span, TroubleKind, TroubleRecord } from "./site.ts";
 

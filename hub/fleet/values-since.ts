@@ -1,8 +1,8 @@
-import { equalJson, stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { isNetworkSetting } from "../../shared/documents/network-settings.ts";
-import { DETAILS_KEY } from "../../shared/documents/site-details.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import { SECRETS_KEY, secretsOf } from "../../shared/documents/site-secrets.ts";
+import { equalJson, stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import { isNetworkSetting } from "../../shared/contract/documents/network-settings.ts";
+import { DETAILS_KEY } from "../../shared/contract/documents/site-details.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import { SECRETS_KEY, secretsOf } from "../../shared/contract/documents/site-secrets.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Site } from "./site.ts";
 

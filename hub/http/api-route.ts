@@ -1,8 +1,8 @@
 import type { Context, Hono } from "hono";
 import { etag } from "hono/etag";
 import * as z from "zod/mini";
-import { textPattern } from "../../shared/documents/schema-types.ts";
-import { validate, validationIssues } from "../../shared/documents/validate.ts";
+import { textPattern } from "../../shared/contract/documents/schema-types.ts";
+import { validate, validationIssues } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Permission } from "../../shared/user-roles.ts";
 import { VersionLog } from "../views/bundles/version-log.ts";

@@ -1,6 +1,6 @@
-import type { FleetView } from "../../shared/api/fleet.ts";
-import type { StatusWithMap } from "../../shared/api/status.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
+import type { FleetView } from "../../shared/contract/api/fleet.ts";
+import type { StatusWithMap } from "../../shared/contract/api/status.ts";
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
 import { covers, type Grant, isLimited } from "../../shared/grants/grant.ts";
 import { limitedHub, limitedJoins } from "../views/limited/limited-hub.ts";
 import type { FleetMoment } from "../views/pages/fleet-moment.ts";

@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
-import { eventView, fleetView, rolloutView, runView, siteView } from "../../shared/api/fleet.ts";
-import { problem, siteVerbAnswer } from "../../shared/api/verb.ts";
+import { eventView, fleetView, rolloutView, runView, siteView } from "../../shared/contract/api/fleet.ts";
+import { problem, siteVerbAnswer } from "../../shared/contract/api/verb.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
 import { VERSION } from "../../shared/version.ts";
 import type { ApiRoute } from "./api-route.ts";

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Server } from "node:tls";
-import { SITE_ALPN } from "../../shared/messages/protocol.ts";
+import { SITE_ALPN } from "../../shared/contract/messages/protocol.ts";
 import type { SecureOptions } from "./options.ts";
 
 /**

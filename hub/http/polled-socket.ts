@@ -1,6 +1,6 @@
 import { Duplex } from "node:stream";
-import { CHUNK_MAX_BYTES, type PollHead } from "../../shared/messages/polled-stream.ts";
-import { UNAUTHENTICATED_PACKET_MAX_BYTES } from "../../shared/messages/protocol.ts";
+import { CHUNK_MAX_BYTES, type PollHead } from "../../shared/contract/messages/polled-stream.ts";
+import { UNAUTHENTICATED_PACKET_MAX_BYTES } from "../../shared/contract/messages/protocol.ts";
 import type { Clock } from "../../shared/ports.ts";
 
 /** Answers a request with bytes of the stream, or with null if the stream cannot serve it. */

@@ -9,7 +9,7 @@ import {
   STREAM_GONE,
   TOKEN_BYTES,
   UNUSED_CONNECTION_MS,
-} from "../../shared/messages/polled-stream.ts";
+} from "../../shared/contract/messages/polled-stream.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { remoteAddressOf } from "../tls/remote-address.ts";
 import { keepConnection } from "./keep-alive.ts";

@@ -1,4 +1,4 @@
-import type { Problem, ProblemCode } from "../../shared/api/verb.ts";
+import type { Problem, ProblemCode } from "../../shared/contract/api/verb.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { JoinRefusal } from "../joins/join-refusal.ts";
 

@@ -1,5 +1,5 @@
 import type { MiddlewareHandler } from "hono";
-import { isOlderRelease, OLDEST_SKERRY, VERSION_HEADER } from "../../shared/api/releases.ts";
+import { isOlderRelease, OLDEST_SKERRY, VERSION_HEADER } from "../../shared/contract/api/releases.ts";
 import { VERSION } from "../../shared/version.ts";
 import { problemResponse } from "./problem-response.ts";
 

@@ -10,7 +10,7 @@ export interface StaticFile {
   body: string | Uint8Array<ArrayBuffer>;
 }
 
-/** All these paths get the same HTML, and the code in `hub/ui/` shows the page for the address. */
+/** All these paths get the same HTML. The code of the web UI shows the page for the address. */
 const PAGES = ["/", "/applications", "/commits/*", "/rollouts/*", "/sites/*", "/bundles/*", "/events", "/audit"];
 
 /**

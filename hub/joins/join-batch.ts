@@ -1,4 +1,4 @@
-import type { JoinRequest } from "../../shared/messages/join.ts";
+import type { JoinRequest } from "../../shared/contract/messages/join.ts";
 
 /** The join files from one `skerry join create`. The hub has only the hashes of their tokens. */
 export interface JoinBatch {

@@ -1,5 +1,5 @@
-import { type JoinBatchView, type JoinList, TRIES_PER_SITE } from "../../shared/api/joins.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { type JoinBatchView, type JoinList, TRIES_PER_SITE } from "../../shared/contract/api/joins.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import type { JoinBatch, StoredJoinRequest } from "./join-batch.ts";
 
 export interface JoiningMachine {

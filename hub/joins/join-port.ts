@@ -1,6 +1,6 @@
-import type { JoinBatchView, JoinList, NewJoinBatch } from "../../shared/api/joins.ts";
 import type { Origin } from "../../shared/audit/entry.ts";
-import type { JoinAnswer, JoinRequest } from "../../shared/messages/join.ts";
+import type { JoinBatchView, JoinList, NewJoinBatch } from "../../shared/contract/api/joins.ts";
+import type { JoinAnswer, JoinRequest } from "../../shared/contract/messages/join.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import type { JoinRefusal } from "./join-refusal.ts";
 

@@ -1,6 +1,6 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import type { JoinStatement } from "../../shared/messages/join.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import type { JoinStatement } from "../../shared/contract/messages/join.ts";
 import type { JoinBatch, JoinToken } from "./join-batch.ts";
 
 /** Why a machine may not join. */

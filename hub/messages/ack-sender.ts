@@ -1,5 +1,5 @@
+import type { Ack } from "../../shared/contract/messages/protocol.ts";
 import { formatError } from "../../shared/errors.ts";
-import type { Ack } from "../../shared/messages/protocol.ts";
 import type { Clock, Journal, Log } from "../../shared/ports.ts";
 import type { Bus } from "../broker/bus.ts";
 import { type Signer, signFrame } from "./sign-frame.ts";

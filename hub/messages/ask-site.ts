@@ -1,8 +1,8 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { Ask } from "../../shared/contract/messages/protocol.ts";
+import type { LogQuery } from "../../shared/contract/messages/site-logs.ts";
+import type { OperationRequest } from "../../shared/contract/messages/site-operation.ts";
 import { formatError } from "../../shared/errors.ts";
-import type { Ask } from "../../shared/messages/protocol.ts";
-import type { LogQuery } from "../../shared/messages/site-logs.ts";
-import type { OperationRequest } from "../../shared/messages/site-operation.ts";
 import type { Clock, Journal, Log } from "../../shared/ports.ts";
 import type { Bus } from "../broker/bus.ts";
 import { type Signer, signFrame } from "./sign-frame.ts";

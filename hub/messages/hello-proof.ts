@@ -1,6 +1,4 @@
-import { openFrame } from "../../shared/crypto/signed-message.ts";
-import { validate } from "../../shared/documents/validate.ts";
-import { AppError } from "../../shared/errors.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
 import {
   type Ack,
   ack,
@@ -9,7 +7,9 @@ import {
   type Hello,
   PACKET_MAX_BYTES,
   topicOf,
-} from "../../shared/messages/protocol.ts";
+} from "../../shared/contract/messages/protocol.ts";
+import { openFrame } from "../../shared/crypto/signed-message.ts";
+import { AppError } from "../../shared/errors.ts";
 import { verifyAssignment } from "../../shared/verify/assignment.ts";
 import { roleSigners, type TrustedRoot } from "../../shared/verify/root.ts";
 

@@ -1,9 +1,6 @@
 import { compile, lazy } from "zod/mini";
-import { openFrame, openFrameInBackground } from "../../shared/crypto/signed-message.ts";
-import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
-import { validate } from "../../shared/documents/validate.ts";
-import { AppError } from "../../shared/errors.ts";
-import { type EventBatch, eventBatch } from "../../shared/messages/event.ts";
+import { validate } from "../../shared/contract/documents/validate.ts";
+import { type EventBatch, eventBatch } from "../../shared/contract/messages/event.ts";
 import {
   type Answer,
   answer,
@@ -16,8 +13,11 @@ import {
   parseTopic,
   presence,
   type TopicKind,
-} from "../../shared/messages/protocol.ts";
-import { type Report, report } from "../../shared/messages/report.ts";
+} from "../../shared/contract/messages/protocol.ts";
+import { type Report, report } from "../../shared/contract/messages/report.ts";
+import { openFrame, openFrameInBackground } from "../../shared/crypto/signed-message.ts";
+import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
+import { AppError } from "../../shared/errors.ts";
 import { sharingParts } from "../fleet/share-parts.ts";
 
 /**

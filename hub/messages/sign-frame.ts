@@ -1,7 +1,7 @@
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import { FRAME_NAMESPACE, type TopicKind, topicOf } from "../../shared/contract/messages/protocol.ts";
 import { encodeFrame } from "../../shared/crypto/signed-message.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { FRAME_NAMESPACE, type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
 import type { ChangedSet } from "../assignments/assignment-sets.ts";
 import type { SiteAssignment } from "../store/store.ts";
 

@@ -1,7 +1,7 @@
+import { topicOf } from "../../shared/contract/messages/protocol.ts";
 import { verifyConnectPassword } from "../../shared/crypto/connect-password.ts";
 import { encodeUnsigned } from "../../shared/crypto/signed-message.ts";
 import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
-import { topicOf } from "../../shared/messages/protocol.ts";
 import { type UsedPasswords } from "../fleet/used-passwords.ts";
 import { openMessage } from "./open-message.ts";
 

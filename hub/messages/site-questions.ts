@@ -1,8 +1,8 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { Answer } from "../../shared/contract/messages/protocol.ts";
+import type { LogQuery, SiteLogs } from "../../shared/contract/messages/site-logs.ts";
+import { type OperationRequest } from "../../shared/contract/messages/site-operation.ts";
 import { isAgentTooOld, OLDEST_AGENT } from "../../shared/features.ts";
-import type { Answer } from "../../shared/messages/protocol.ts";
-import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
-import { type OperationRequest } from "../../shared/messages/site-operation.ts";
 import type { Clock } from "../../shared/ports.ts";
 import type { Site } from "../fleet/site.ts";
 import type { OperationOutcome } from "../people/commands.ts";

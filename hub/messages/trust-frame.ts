@@ -1,7 +1,7 @@
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import { BODY_MAX_BYTES, PACKET_MAX_BYTES } from "../../shared/contract/messages/protocol.ts";
+import { type TrustMessage, toRelay } from "../../shared/contract/messages/relayed-documents.ts";
 import { encodeUnsigned } from "../../shared/crypto/signed-message.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { BODY_MAX_BYTES, PACKET_MAX_BYTES } from "../../shared/messages/protocol.ts";
-import { type TrustMessage, toRelay } from "../../shared/messages/relayed-documents.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 
 /** The numbers of the documents that a site has, or 0 for a document that it lacks. */

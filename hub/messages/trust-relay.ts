@@ -1,6 +1,6 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { type TopicKind, topicOf } from "../../shared/contract/messages/protocol.ts";
 import { formatError } from "../../shared/errors.ts";
-import { type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
 import type { Journal, Log } from "../../shared/ports.ts";
 import type { Bus } from "../broker/bus.ts";
 import { type TrustDocuments, type TrustVersions, trustFrame } from "./trust-frame.ts";

@@ -1,7 +1,7 @@
-import type { SiteChange } from "../../shared/api/verb.ts";
 import type { Origin } from "../../shared/audit/entry.ts";
-import type { LogQuery } from "../../shared/messages/site-logs.ts";
-import type { OperationRequest, OperationResult } from "../../shared/messages/site-operation.ts";
+import type { SiteChange } from "../../shared/contract/api/verb.ts";
+import type { LogQuery } from "../../shared/contract/messages/site-logs.ts";
+import type { OperationRequest, OperationResult } from "../../shared/contract/messages/site-operation.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../shared/run-verbs.ts";
 import type { Freeze } from "../fleet/pause-entry.ts";
 import type { BundleRevertRequest } from "../rollout/requests/revert-bundle.ts";

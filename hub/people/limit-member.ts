@@ -1,4 +1,4 @@
-import { matchesPattern } from "../../shared/documents/schema-types.ts";
+import { matchesPattern } from "../../shared/contract/documents/schema-types.ts";
 import { coversLabels, type Grant } from "../../shared/grants/grant.ts";
 import type { FleetMember } from "../fleet/site.ts";
 

@@ -1,8 +1,8 @@
 import { covers, coversLabels, type Grant, grantsFor, isLimited } from "../../shared/grants/grant.ts";
 import type { Verb } from "../../shared/run-verbs.ts";
+import { type Preview, previewOf } from "../features/preview/preview.ts";
+import { SiteGroups } from "../features/preview/site-groups.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { type Preview, previewOf } from "../preview/preview.ts";
-import { SiteGroups } from "../preview/site-groups.ts";
 import type { Blocker } from "../rollout/facts/blockers.ts";
 import { ProgressMap } from "../rollout/model/progress-map.ts";
 import type { Run } from "../rollout/model/run.ts";

@@ -1,5 +1,5 @@
-import type { RunStatus, SiteSample } from "../../shared/api/run-status.ts";
-import type { SiteOutcome } from "../../shared/documents/rollout.ts";
+import type { RunStatus, SiteSample } from "../../shared/contract/api/run-status.ts";
+import type { SiteOutcome } from "../../shared/contract/documents/rollout.ts";
 import { type Blocker, isPausing, isStop } from "../rollout/facts/blockers.ts";
 import { allOf, sampleOf } from "../rollout/model/reason.ts";
 import type { Run } from "../rollout/model/run.ts";

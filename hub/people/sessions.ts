@@ -1,7 +1,7 @@
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
 import type { AuditEntry, Origin } from "../../shared/audit/entry.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import type { Grant } from "../../shared/grants/grant.ts";
 import type { Clock, Log } from "../../shared/ports.ts";

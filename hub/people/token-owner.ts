@@ -1,4 +1,4 @@
-import type { LabelSelector } from "../../shared/documents/schema-types.ts";
+import type { LabelSelector } from "../../shared/contract/documents/schema-types.ts";
 import type { Grant } from "../../shared/grants/grant.ts";
 import type { UserRole } from "../../shared/user-roles.ts";
 

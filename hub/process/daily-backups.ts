@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { freeDiskSpace } from "../../shared/files/free-disk-space.ts";
 import type { Clock, Log } from "../../shared/ports.ts";

@@ -1,11 +1,11 @@
 import { statSync } from "node:fs";
 import { stat } from "node:fs/promises";
-import { durationMs } from "../../shared/documents/schema-types.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import type { Upkeep } from "../../shared/findings/fleet-findings.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import { databaseFile, type HubConfig } from "../config.ts";
-import type { MetricsSources } from "../metrics/hub-metrics.ts";
+import type { MetricsSources } from "../features/metrics/hub-metrics.ts";
 import type { Person, Store } from "../store/store.ts";
 import type { ServerCertificate } from "../tls/server-certificate.ts";
 import type { DailyBackups } from "./daily-backups.ts";

@@ -1,6 +1,6 @@
+import { type RootDocument, webAddressOf } from "../../shared/contract/documents/root.ts";
 import { siteAuthorization } from "../../shared/crypto/site-login.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
-import { type RootDocument, webAddressOf } from "../../shared/documents/root.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import { type Connector, connectorOf } from "../../shared/http/connect.ts";
 import { httpMirrorSource } from "../../shared/source/http-mirror.ts";

@@ -1,7 +1,7 @@
 import type { Duplex } from "node:stream";
+import type { FileAnswer, FileRequest } from "../../shared/contract/messages/mirror-file.ts";
 import { followFile, followFiles } from "../../shared/files/follow-files.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
-import type { FileAnswer, FileRequest } from "../../shared/messages/mirror-file.ts";
 import type { BrokerQuestions, Bus, BusEvents, ClusterUse, ConnectionProofs, SiteConnection } from "../broker/bus.ts";
 import { type Broker, embeddedBroker } from "../broker/embedded-broker.ts";
 import type { ExternalBroker } from "../broker/external-broker.ts";

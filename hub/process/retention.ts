@@ -1,11 +1,11 @@
 import { setImmediate } from "node:timers/promises";
-import { shortenDigest } from "../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../shared/contract/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { EngineState } from "../engine/engine-state.ts";
-import type { RepositoryMirror } from "../mirror/repository-mirror.ts";
+import type { RepositoryMirror } from "../features/mirror/repository-mirror.ts";
 import { digestsInUse, expiredRuns, needsOfSites } from "../rollout/retention/expired-runs.ts";
 import type { ExpiredRows } from "../store/store.ts";
 

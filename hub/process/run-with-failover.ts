@@ -1,6 +1,6 @@
 import type { HubConfig } from "../config.ts";
+import { standbyMetrics } from "../features/metrics/hub-metrics.ts";
 import { monitoringServer } from "../http/monitoring-server.ts";
-import { standbyMetrics } from "../metrics/hub-metrics.ts";
 import type { HubEnvironment } from "./environment.ts";
 import { openGroup } from "./open-group.ts";
 import { type RunningHub, runHub } from "./run-hub.ts";

@@ -1,10 +1,10 @@
-import { durationMs } from "../../shared/documents/schema-types.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import { countHealth } from "../../shared/texts/site-health.ts";
-import { Alerts } from "../alerts/alerts.ts";
-import type { AlertsConfig } from "../alerts/config.ts";
-import { problemsOf } from "../alerts/problems.ts";
-import { receiversOf } from "../alerts/receivers.ts";
-import type { MetricsSources } from "../metrics/hub-metrics.ts";
+import { Alerts } from "../features/alerts/alerts.ts";
+import type { AlertsConfig } from "../features/alerts/config.ts";
+import { problemsOf } from "../features/alerts/problems.ts";
+import { receiversOf } from "../features/alerts/receivers.ts";
+import type { MetricsSources } from "../features/metrics/hub-metrics.ts";
 import type { AlertState } from "../store/alert-state.ts";
 import type { Writer } from "../store/store.ts";
 import { fleetFacts } from "../views/runs/run-summary.ts";

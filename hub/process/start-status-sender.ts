@@ -1,10 +1,10 @@
 import { followFiles } from "../../shared/files/follow-files.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
-import { unsentStatuses } from "../commit-status/commit-status.ts";
-import { gitHost } from "../commit-status/git-host.ts";
 import type { HubConfig } from "../config.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { EngineState } from "../engine/engine-state.ts";
+import { unsentStatuses } from "../features/commit-status/commit-status.ts";
+import { gitHost } from "../features/commit-status/git-host.ts";
 import { type Deliveries, RetryingSender } from "../sending/retrying-sender.ts";
 import type { HubEnvironment } from "./environment.ts";
 

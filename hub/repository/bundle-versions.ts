@@ -1,5 +1,5 @@
+import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { keepMarkOf } from "../../shared/kubernetes/keep-marks.ts";
 import type { Json, KubeObject } from "../../shared/kubernetes/kube-object.ts";

@@ -1,4 +1,4 @@
-import { delegationFor } from "../../shared/documents/root.ts";
+import { delegationFor } from "../../shared/contract/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { signedDocuments, siteOfPath } from "../../shared/repository/document-files.ts";

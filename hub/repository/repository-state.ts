@@ -1,7 +1,7 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import type { Rollout } from "../../shared/documents/rollout.ts";
-import type { LabelSelector, VersionOrder } from "../../shared/documents/schema-types.ts";
-import type { VariableDeclaration } from "../../shared/documents/variable.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import type { Rollout } from "../../shared/contract/documents/rollout.ts";
+import type { LabelSelector, VersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import type { VariableDeclaration } from "../../shared/contract/documents/variable.ts";
 import type { AppError } from "../../shared/errors.ts";
 import type { Json } from "../../shared/kubernetes/kube-object.ts";
 import type { SignedDocument } from "../../shared/ports.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import * as z from "zod/mini";
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { compareVersionOrder, versionOrder } from "../../shared/documents/schema-types.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { compareVersionOrder, versionOrder } from "../../shared/contract/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import { ownValue } from "../../shared/own-value.ts";

@@ -1,6 +1,6 @@
+import { SITE_NAMESPACE } from "../../shared/contract/documents/site-record.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { verifySshInBackground } from "../../shared/crypto/sshsig.ts";
-import { SITE_NAMESPACE } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { parseRoot, roleSigners, verifyNextRoot } from "../../shared/verify/root.ts";

@@ -1,6 +1,6 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { durationMs, formatTimestamp, type VersionOrder } from "../../shared/documents/schema-types.ts";
-import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { durationMs, formatTimestamp, type VersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import type { Assignment, AssignmentSet } from "../../shared/contract/messages/assignment.ts";
 import type { Target } from "../../shared/waves/plan.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";

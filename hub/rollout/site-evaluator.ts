@@ -1,4 +1,4 @@
-import { durationMs } from "../../shared/documents/schema-types.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import type { ReconnectStatus } from "../fleet/reconnects.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { type Desired, desiredVersion } from "./desired/desired-version.ts";

@@ -1,6 +1,6 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { EventKind } from "../../shared/contract/messages/event.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
-import type { EventKind } from "../../shared/messages/event.ts";
 import type { Notice } from "./store.ts";
 
 const MAX_MESSAGE_LENGTH = 300;

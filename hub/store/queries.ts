@@ -1,9 +1,9 @@
 import type { AuditHead } from "../../shared/audit/chain.ts";
 import type { AuditEntry } from "../../shared/audit/entry.ts";
+import type { Diff } from "../../shared/contract/messages/diff.ts";
 import { bytesOf, type SignedDocumentRow, signedDocumentOf } from "../../shared/database/rows.ts";
-import type { Diff } from "../../shared/messages/diff.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
-import type { BundleCrashes } from "../crashes/crash-entry.ts";
+import type { BundleCrashes } from "../features/crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
 import { sharingParts } from "../fleet/share-parts.ts";

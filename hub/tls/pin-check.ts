@@ -1,5 +1,5 @@
 import type { X509Certificate } from "node:crypto";
-import { type RootDocument, webAddressOf } from "../../shared/documents/root.ts";
+import { type RootDocument, webAddressOf } from "../../shared/contract/documents/root.ts";
 import { certificatesIn, pinProblem } from "../../shared/http/pinned-certificate.ts";
 
 /** Says where sites meet a hub's certificate. */

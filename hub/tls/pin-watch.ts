@@ -1,4 +1,4 @@
-import { type RootDocument, webAddressOf } from "../../shared/documents/root.ts";
+import { type RootDocument, webAddressOf } from "../../shared/contract/documents/root.ts";
 import { checkHub } from "../../shared/http/check-server.ts";
 import { connectorOf } from "../../shared/http/connect.ts";
 import { certificatesIn } from "../../shared/http/pinned-certificate.ts";

@@ -1,14 +1,15 @@
-import type { DriveContent } from "../../shared/api/drives.ts";
-import type { FilePreview } from "../../shared/api/file-preview.ts";
-import type { OpenAlert } from "../../shared/api/status.ts";
-import type { RootDocument } from "../../shared/documents/root.ts";
+import type { DriveContent } from "../../shared/contract/api/drives.ts";
+import type { FilePreview } from "../../shared/contract/api/file-preview.ts";
+import type { OpenAlert } from "../../shared/contract/api/status.ts";
+import type { RootDocument } from "../../shared/contract/documents/root.ts";
+import type { Diff } from "../../shared/contract/messages/diff.ts";
+import type { Visit } from "../../shared/contract/messages/drive.ts";
+import type { SiteLogs } from "../../shared/contract/messages/site-logs.ts";
+import type { SiteObjects } from "../../shared/contract/messages/site-objects.ts";
 import type { Upkeep } from "../../shared/findings/fleet-findings.ts";
-import type { Diff } from "../../shared/messages/diff.ts";
-import type { Visit } from "../../shared/messages/drive.ts";
-import type { SiteLogs } from "../../shared/messages/site-logs.ts";
-import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import type { SiteVerb } from "../../shared/run-verbs.ts";
-import type { BundleCrashes } from "../crashes/crash-entry.ts";
+import type { BundleCrashes } from "../features/crashes/crash-entry.ts";
+import type { Preview } from "../features/preview/preview.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { EndedFault, Fault, TroubleLimits, TroubleTimes } from "../fleet/trouble-times.ts";
@@ -26,7 +27,6 @@ import type {
   RunCommand,
   SiteCommand,
 } from "../people/commands.ts";
-import type { Preview } from "../preview/preview.ts";
 import type { RepositoryState, RolloutFile } from "../repository/repository-state.ts";
 import type { LostHistory } from "../repository/seen-history.ts";
 import type { Blocker } from "../rollout/facts/blockers.ts";

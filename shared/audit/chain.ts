@@ -1,5 +1,5 @@
+import { canonicalJson } from "../contract/documents/canonical-json.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
-import { canonicalJson } from "../documents/canonical-json.ts";
 import type { AuditEntry, AuditRow } from "./entry.ts";
 
 /**

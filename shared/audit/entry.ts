@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { positiveInteger, sha256, timestamp } from "../documents/schema-types.ts";
+import { positiveInteger, sha256, timestamp } from "../contract/documents/schema-types.ts";
 import { openEnum } from "../open-enum.ts";
 
 /** The ways in which the hub can know who made a change. */

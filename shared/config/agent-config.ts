@@ -1,9 +1,9 @@
 import * as z from "zod/mini";
-import { hubWebAddress } from "../documents/join-file.ts";
-import { dnsLabel, duration, siteId, textPattern, userSha256 } from "../documents/schema-types.ts";
+import { hubWebAddress } from "../contract/documents/join-file.ts";
+import { dnsLabel, duration, siteId, textPattern, userSha256 } from "../contract/documents/schema-types.ts";
+import { ownerSettings } from "../contract/messages/owner.ts";
 import { credentialConflict, credentialKeys, webAddress } from "../http/credential-files.ts";
 import { addressProblem, looksLikeAddress } from "../http/source-address.ts";
-import { ownerSettings } from "../messages/owner.ts";
 import { LOG_LEVELS } from "../process/stdout-log.ts";
 
 /** With this value, each transport uses its usual interval, which can be shorter. */

@@ -1,5 +1,5 @@
 import { sign, verify } from "node:crypto";
-import { bootNonce } from "../documents/schema-types.ts";
+import { bootNonce } from "../contract/documents/schema-types.ts";
 import type { PrivateKey, PublicKey } from "./ssh-public-key.ts";
 import { signedData } from "./sshsig.ts";
 

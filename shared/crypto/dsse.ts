@@ -6,7 +6,7 @@
  */
 import { constants, type VerifyKeyObjectInput, verify } from "node:crypto";
 import * as z from "zod/mini";
-import { validate } from "../documents/validate.ts";
+import { validate } from "../contract/documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { parseJsonUniqueKeys } from "./json-unique-keys.ts";
 import { sha256Hex } from "./sha256.ts";

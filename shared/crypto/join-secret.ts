@@ -1,8 +1,8 @@
 import { createHmac, hkdfSync, sign, timingSafeEqual, verify } from "node:crypto";
-import { canonicalJson, parseCanonicalJson } from "../documents/canonical-json.ts";
-import { validate } from "../documents/validate.ts";
+import { canonicalJson, parseCanonicalJson } from "../contract/documents/canonical-json.ts";
+import { validate } from "../contract/documents/validate.ts";
+import { type JoinRequest, type JoinStatement, joinStatement, STATEMENT_MAX_BYTES } from "../contract/messages/join.ts";
 import { AppError } from "../errors.ts";
-import { type JoinRequest, type JoinStatement, joinStatement, STATEMENT_MAX_BYTES } from "../messages/join.ts";
 import { sha256Hex } from "./sha256.ts";
 import { parseWireKey } from "./signed-message.ts";
 import type { PrivateKey } from "./ssh-public-key.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { wordlist } from "@scure/bip39/wordlists/english.js";
-import { canonicalJson } from "../documents/canonical-json.ts";
-import type { JoinStatement } from "../messages/join.ts";
+import { canonicalJson } from "../contract/documents/canonical-json.ts";
+import type { JoinStatement } from "../contract/messages/join.ts";
 
 const WORDS = 8;
 const BITS_OF_A_WORD = 11;

@@ -5,8 +5,8 @@
  */
 import { sign, verify } from "node:crypto";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { compressionDictionary } from "../contract/messages/compression-dictionary.ts";
 import { AppError } from "../errors.ts";
-import { compressionDictionary } from "../messages/compression-dictionary.ts";
 import { ed25519ToRaw, type PrivateKey, type PublicKey, parsePublicKey } from "./ssh-public-key.ts";
 import { signedData } from "./sshsig.ts";
 import { verifyInBackground } from "./verify-in-background.ts";

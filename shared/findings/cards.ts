@@ -1,7 +1,7 @@
 /** This file groups findings, orders the groups, and writes their texts. */
 
-import type { FindingView } from "../api/finding.ts";
-import type { FleetView } from "../api/fleet.ts";
+import type { FindingView } from "../contract/api/finding.ts";
+import type { FleetView } from "../contract/api/fleet.ts";
 import { listFirst } from "../list-first.ts";
 import { formatCount } from "../texts/labels.ts";
 import { type ReaderNow, withLocalTimes } from "../texts/time-text.ts";

@@ -1,7 +1,7 @@
 /** These types describe a row of the table of causes. */
 
-import type { FindingView, SiteState } from "../api/finding.ts";
-import type { FleetView } from "../api/fleet.ts";
+import type { FindingView, SiteState } from "../contract/api/finding.ts";
+import type { FleetView } from "../contract/api/fleet.ts";
 import type { SiteVerb, Verb } from "../run-verbs.ts";
 import type { ReaderNow } from "../texts/time-text.ts";
 

@@ -2,7 +2,7 @@
  * This is the table of causes. A new kind of trouble needs one row in one of its parts, and one
  * detector. It then appears in the status, on the page, in the search, in alerts and in metrics.
  */
-import type { FindingView } from "../api/finding.ts";
+import type { FindingView } from "../contract/api/finding.ts";
 import type { ReaderNow } from "../texts/time-text.ts";
 import { BEHIND_CAUSES } from "./behind-causes.ts";
 import { type FleetRow, type Found, fleetRow, type SiteRow, siteRow } from "./cause.ts";

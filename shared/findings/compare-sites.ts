@@ -1,5 +1,5 @@
-import type { SiteView } from "../api/fleet.ts";
-import type { SiteDetails } from "../api/site.ts";
+import type { SiteView } from "../contract/api/fleet.ts";
+import type { SiteDetails } from "../contract/api/site.ts";
 import { versionName } from "../texts/labels.ts";
 import { siteRowOf } from "./causes.ts";
 import { STATE_LABELS, shownState } from "./site-state.ts";

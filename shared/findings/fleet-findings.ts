@@ -1,9 +1,9 @@
 /** These detectors find the trouble of runs, rollouts, versions and the hub. */
 
-import type { FleetView, RunView } from "../api/fleet.ts";
-import type { RunStatus } from "../api/run-status.ts";
-import { ROLLOUT_WARNINGS } from "../api/standing.ts";
-import { formatTimestamp } from "../documents/schema-types.ts";
+import type { FleetView, RunView } from "../contract/api/fleet.ts";
+import type { RunStatus } from "../contract/api/run-status.ts";
+import { ROLLOUT_WARNINGS } from "../contract/api/standing.ts";
+import { formatTimestamp } from "../contract/documents/schema-types.ts";
 import { needsPerson, usedDependencies } from "../texts/dependency-text.ts";
 import type { WaitingMachine } from "../texts/waiting-machines.ts";
 import { type Finding, groupKey } from "./causes.ts";

@@ -1,4 +1,4 @@
-import type { RunView } from "../api/fleet.ts";
+import type { RunView } from "../contract/api/fleet.ts";
 import { decisiveReason } from "../texts/verdict.ts";
 
 /**

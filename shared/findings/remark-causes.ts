@@ -1,9 +1,10 @@
 /** These causes are remarks about a site. They do not change the site's state. */
+
+import { describeDisk, HIGH_LOAD } from "../contract/messages/facts.ts";
+import type { BundleFlag } from "../contract/messages/report.ts";
+import { describeScaled, type ScaledWorkload, scaleBackCommand } from "../contract/messages/scaled-workloads.ts";
+import { describeSuspension, type ReportedSuspension } from "../contract/messages/suspension.ts";
 import { formatDuration } from "../format-duration.ts";
-import { describeDisk, HIGH_LOAD } from "../messages/facts.ts";
-import type { BundleFlag } from "../messages/report.ts";
-import { describeScaled, type ScaledWorkload, scaleBackCommand } from "../messages/scaled-workloads.ts";
-import { describeSuspension, type ReportedSuspension } from "../messages/suspension.ts";
 import { command } from "../texts/behind-reasons.ts";
 import { clockText } from "../texts/facts-text.ts";
 import { flagText, type Release, targetName } from "../texts/labels.ts";

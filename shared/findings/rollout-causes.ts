@@ -1,7 +1,7 @@
 /** These causes are about a run, a rollout or a version. */
 
-import type { RunView } from "../api/fleet.ts";
-import type { RolloutWarningCode } from "../api/standing.ts";
+import type { RunView } from "../contract/api/fleet.ts";
+import type { RolloutWarningCode } from "../contract/api/standing.ts";
 import { listFirst } from "../list-first.ts";
 import type { Verb } from "../run-verbs.ts";
 import { crashDetails } from "../texts/crash-text.ts";

@@ -1,8 +1,8 @@
 /** These causes give a site its state. Their detectors are in `hub/views/findings`. */
 
-import type { Crash } from "../api/crashes.ts";
+import type { Crash } from "../contract/api/crashes.ts";
+import type { NodeFacts } from "../contract/messages/facts.ts";
 import type { ErrorCode } from "../errors.ts";
-import type { NodeFacts } from "../messages/facts.ts";
 import { command, removalAdvice } from "../texts/behind-reasons.ts";
 import { crashText, timesText } from "../texts/crash-text.ts";
 import { nodeState } from "../texts/facts-text.ts";

@@ -1,6 +1,6 @@
 /** The API, `skerry site ls` and the page select sites with this filter. */
-import { type FindingView, SITE_STATES } from "../api/finding.ts";
-import { type SiteView } from "../api/fleet.ts";
+import { type FindingView, SITE_STATES } from "../contract/api/finding.ts";
+import { type SiteView } from "../contract/api/fleet.ts";
 import { type Cause, SITE_ROWS } from "./causes.ts";
 import { groupOfSite, STATE_GROUPS } from "./state-groups.ts";
 

@@ -1,6 +1,6 @@
 /** A site shows one state, and the page, the terminal and all filters use the same word for it. */
-import { type FindingView, SITE_STATES, type SiteState } from "../api/finding.ts";
-import type { HealthCounts, SiteView } from "../api/fleet.ts";
+import { type FindingView, SITE_STATES, type SiteState } from "../contract/api/finding.ts";
+import type { HealthCounts, SiteView } from "../contract/api/fleet.ts";
 import type { Label } from "../texts/labels.ts";
 import { countHealth, type Health } from "../texts/site-health.ts";
 import { SEVERITIES, type Severity } from "./cause.ts";

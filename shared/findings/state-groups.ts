@@ -2,8 +2,8 @@
  * The filters `--state failed` and `--state moving`, and the metric `sites`, sort sites more
  * coarsely than their states do.
  */
-import type { FindingView } from "../api/finding.ts";
-import type { SiteView } from "../api/fleet.ts";
+import type { FindingView } from "../contract/api/finding.ts";
+import type { SiteView } from "../contract/api/fleet.ts";
 import { type Cause, siteRowOf } from "./causes.ts";
 
 export const STATE_GROUPS = [

@@ -1,13 +1,13 @@
 import * as z from "zod/mini";
-import { formatSelector } from "../documents/format-selector.ts";
-import { matchesLabels } from "../documents/label-selector.ts";
+import { formatSelector } from "../contract/documents/format-selector.ts";
+import { matchesLabels } from "../contract/documents/label-selector.ts";
 import {
   bundlePattern,
   type LabelSelector,
   type Labels,
   labelSelector,
   matchesPattern,
-} from "../documents/schema-types.ts";
+} from "../contract/documents/schema-types.ts";
 import { isPermitted, type Permission, USER_ROLES } from "../user-roles.ts";
 
 const fields = {

@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { formatTimestamp } from "../documents/schema-types.ts";
+import { formatTimestamp } from "../contract/documents/schema-types.ts";
 import { subcodeOf } from "../errors.ts";
 import { bad, type Finding, ok } from "../finding.ts";
 import type { Connector } from "./connect.ts";

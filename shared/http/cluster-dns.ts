@@ -6,7 +6,7 @@ import dns, { type LookupAddress } from "node:dns";
 import { Resolver } from "node:dns/promises";
 import { readFileSync } from "node:fs";
 import { isIP, type LookupFunction } from "node:net";
-import { AGENT_NAMESPACE } from "../documents/root.ts";
+import { AGENT_NAMESPACE } from "../contract/documents/root.ts";
 import { DNS_VARIABLE } from "../kubernetes/agent-deployment.ts";
 
 const TIMEOUT_MS = 2_000;

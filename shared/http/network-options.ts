@@ -3,7 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import { unescape } from "node:querystring";
 import type { Command } from "commander";
-import { type NetworkSettings, NONE, SETTING_NAMES, settingProblem } from "../documents/network-settings.ts";
+import { type NetworkSettings, NONE, SETTING_NAMES, settingProblem } from "../contract/documents/network-settings.ts";
 import { AppError, messageOf } from "../errors.ts";
 import { readLimitedFile } from "../files/file-size.ts";
 import { parseProxy } from "./proxy.ts";

@@ -1,4 +1,4 @@
-import { imageDigest } from "../documents/schema-types.ts";
+import { imageDigest } from "../contract/documents/schema-types.ts";
 import { AppError } from "../errors.ts";
 import type { Descriptor } from "./oci.ts";
 

@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
-import { imageDigest } from "../documents/schema-types.ts";
-import { validate } from "../documents/validate.ts";
+import { imageDigest } from "../contract/documents/schema-types.ts";
+import { validate } from "../contract/documents/validate.ts";
 import { AppError } from "../errors.ts";
 
 /**

@@ -1,5 +1,5 @@
 import type { V1Deployment, V1PodAffinityTerm, V1Toleration } from "@kubernetes/client-node";
-import { AGENT_NAMESPACE } from "../documents/root.ts";
+import { AGENT_NAMESPACE } from "../contract/documents/root.ts";
 import { FAILOVER } from "./agent-failover.ts";
 import type { AsJson, Container } from "./api-types.ts";
 import type { KubeObject, ObjectRef } from "./kube-object.ts";

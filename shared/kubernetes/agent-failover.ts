@@ -1,4 +1,4 @@
-import { AGENT_NAMESPACE } from "../documents/root.ts";
+import { AGENT_NAMESPACE } from "../contract/documents/root.ts";
 import type { ObjectRef } from "./kube-object.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { stringifySorted } from "../documents/canonical-json.ts";
+import { stringifySorted } from "../contract/documents/canonical-json.ts";
 import { FIELD_MANAGER, isJsonObject, type Json, type JsonObject, type KubeObject } from "./kube-object.ts";
 
 /**

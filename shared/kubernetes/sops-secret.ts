@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { jsonPointer, validate } from "../documents/validate.ts";
+import { jsonPointer, validate } from "../contract/documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { isJsonObject, type Json, type KubeObject } from "./kube-object.ts";
 

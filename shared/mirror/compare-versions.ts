@@ -1,4 +1,4 @@
-import { compareVersionOrder, type VersionOrder } from "../documents/schema-types.ts";
+import { compareVersionOrder, type VersionOrder } from "../contract/documents/schema-types.ts";
 import { type Difference, differences } from "../kubernetes/json-differences.ts";
 import { formatRef, type JsonObject, type KubeObject, refOf } from "../kubernetes/kube-object.ts";
 import { actionOfFile } from "../render/action-jobs.ts";

@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
 import type { SignedDocument } from "../ports.ts";
 import { changedFiles, createDelta, DELTA_MAX_BYTES } from "../source/bundle-delta.ts";
 import { deltaName } from "../source/source.ts";

@@ -1,8 +1,8 @@
 import { appendFileSync, mkdirSync, statSync } from "node:fs";
 import { open, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { formatTimestamp } from "../contract/documents/schema-types.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
-import { formatTimestamp } from "../documents/schema-types.ts";
 import { AppError } from "../errors.ts";
 import { freeDiskSpace } from "../files/free-disk-space.ts";
 import { listFolder } from "../files/list-folder.ts";

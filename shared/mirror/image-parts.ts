@@ -1,4 +1,4 @@
-import type { ImageFile } from "../api/images.ts";
+import type { ImageFile } from "../contract/api/images.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
 import { imagePath } from "../images/image-layout.ts";
 import { partsOf } from "../images/oci.ts";

@@ -1,5 +1,5 @@
+import { shortenDigest } from "../contract/documents/schema-types.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
-import { shortenDigest } from "../documents/schema-types.ts";
 import { type MirrorIndex, mirrorPath, packSignedDocument, readVersionList } from "../source/mirror-layout.ts";
 import { recordBranch } from "../source/source.ts";
 import { documentFiles, type TrustDocument } from "./document-files.ts";

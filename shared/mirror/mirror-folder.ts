@@ -2,7 +2,7 @@ import { createReadStream, existsSync, type ReadStream } from "node:fs";
 import { mkdir, open, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { dirname, join } from "node:path";
-import { canonicalJson } from "../documents/canonical-json.ts";
+import { canonicalJson } from "../contract/documents/canonical-json.ts";
 import { AppError, messageOf } from "../errors.ts";
 import { listFolder } from "../files/list-folder.ts";
 import { isWithin, openRegularFile } from "../files/regular-file.ts";

@@ -1,8 +1,13 @@
+import {
+  BUNDLE_MAX_BYTES,
+  type BundleManifest,
+  bundleManifest,
+  FILE_MAX_BYTES,
+} from "../contract/documents/bundle-manifest.ts";
+import { parseCanonicalJson } from "../contract/documents/canonical-json.ts";
+import { compareVersionOrder, type VersionOrder } from "../contract/documents/schema-types.ts";
+import { validate } from "../contract/documents/validate.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
-import { BUNDLE_MAX_BYTES, type BundleManifest, bundleManifest, FILE_MAX_BYTES } from "../documents/bundle-manifest.ts";
-import { parseCanonicalJson } from "../documents/canonical-json.ts";
-import { compareVersionOrder, type VersionOrder } from "../documents/schema-types.ts";
-import { validate } from "../documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { compressZstdInBackground, decompressZstd } from "../files/zstd.ts";
 import {

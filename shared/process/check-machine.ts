@@ -1,5 +1,5 @@
 import { accessSync, constants, existsSync } from "node:fs";
-import { formatTimestamp } from "../documents/schema-types.ts";
+import { formatTimestamp } from "../contract/documents/schema-types.ts";
 import { messageOf } from "../errors.ts";
 import { freeDiskSpace } from "../files/free-disk-space.ts";
 import { bad, type Finding, ok } from "../finding.ts";

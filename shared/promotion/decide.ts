@@ -3,7 +3,7 @@
  * would never reach the last wave. This file decides which version each rollout file names now, and
  * which versions wait until the present run has finished.
  */
-import type { CourseView } from "../api/promotion.ts";
+import type { CourseView } from "../contract/api/promotion.ts";
 import { type PathVersion, upgradePath } from "../verify/upgrade-path.ts";
 import { compareVersions } from "../version-order.ts";
 

@@ -4,7 +4,7 @@
  * so it needs no signature.
  */
 import * as z from "zod/mini";
-import { textPattern, version } from "../documents/schema-types.ts";
+import { textPattern, version } from "../contract/documents/schema-types.ts";
 
 const commit = textPattern("must be a Git commit id", /^[0-9a-f]{40,64}$/);
 

@@ -1,6 +1,6 @@
-import { type ActionDeclaration, PARAMETER_PREFIX } from "../documents/action.ts";
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
-import { durationMs } from "../documents/schema-types.ts";
+import { type ActionDeclaration, PARAMETER_PREFIX } from "../contract/documents/action.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
+import { durationMs } from "../contract/documents/schema-types.ts";
 import { AppError } from "../errors.ts";
 import {
   formatRef,

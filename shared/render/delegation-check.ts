@@ -1,5 +1,5 @@
-import { AGENT_NAMESPACE, type Delegation, PRIVILEGED_KIND } from "../documents/root.ts";
-import { matchesPattern } from "../documents/schema-types.ts";
+import { AGENT_NAMESPACE, type Delegation, PRIVILEGED_KIND } from "../contract/documents/root.ts";
+import { matchesPattern } from "../contract/documents/schema-types.ts";
 import { AppError } from "../errors.ts";
 import { CLUSTER_SCOPED_KINDS } from "../kubernetes/cluster-scoped-kinds.ts";
 import { formatRef, groupKindOf, type KubeObject, refOf } from "../kubernetes/kube-object.ts";

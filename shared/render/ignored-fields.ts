@@ -1,5 +1,5 @@
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
-import { parseJsonPointer } from "../documents/validate.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
+import { parseJsonPointer } from "../contract/documents/validate.ts";
 import {
   groupKindOf,
   isJsonObject,

@@ -1,4 +1,4 @@
-import type { Delegation } from "../documents/root.ts";
+import type { Delegation } from "../contract/documents/root.ts";
 import { AppError } from "../errors.ts";
 import { formatRef, groupKindOf, type KubeObject, refOf } from "../kubernetes/kube-object.ts";
 

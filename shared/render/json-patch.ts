@@ -1,5 +1,5 @@
-import { stringifySorted } from "../documents/canonical-json.ts";
-import { parseJsonPointer } from "../documents/validate.ts";
+import { stringifySorted } from "../contract/documents/canonical-json.ts";
+import { parseJsonPointer } from "../contract/documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { isJsonObject, type Json, type JsonObject } from "../kubernetes/kube-object.ts";
 

@@ -4,6 +4,7 @@
  * same fields of its live objects, and reports only what it finds there.
  */
 
+import { distinctLosses, type Loss } from "../contract/messages/losses.ts";
 import {
   formatRef,
   groupKindOf,
@@ -15,7 +16,6 @@ import {
   objectsAt,
   refOf,
 } from "../kubernetes/kube-object.ts";
-import { distinctLosses, type Loss } from "../messages/losses.ts";
 import { ALL_KEYS, configReadsOf, subPathReadsOf } from "./config-readers.ts";
 import { BUILT_IN } from "./merge-keys.ts";
 import { containersOf, type PodTemplate, podTemplatesOf } from "./pod-template.ts";

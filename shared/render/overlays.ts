@@ -1,5 +1,5 @@
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
-import { equalJson, stringifySorted } from "../documents/canonical-json.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
+import { equalJson, stringifySorted } from "../contract/documents/canonical-json.ts";
 import { AppError } from "../errors.ts";
 import {
   formatRef,

@@ -1,4 +1,4 @@
-import type { PodSecurityLevel } from "../documents/root.ts";
+import type { PodSecurityLevel } from "../contract/documents/root.ts";
 import { type JsonObject, objectAt, objectsAt } from "../kubernetes/kube-object.ts";
 import { containersOf } from "./pod-template.ts";
 

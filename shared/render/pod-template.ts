@@ -1,4 +1,4 @@
-import { jsonPointer } from "../documents/validate.ts";
+import { jsonPointer } from "../contract/documents/validate.ts";
 import {
   groupKindOf,
   isJsonObject,

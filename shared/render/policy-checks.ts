@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
 import { AppError } from "../errors.ts";
 import { type CelProgram, celObject, compileCel, evaluate } from "../kubernetes/cel.ts";
 import { formatRef, type KubeObject, refOf } from "../kubernetes/kube-object.ts";

@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
 import type { ObjectRef } from "../kubernetes/kube-object.ts";
 import { matchesObject } from "../kubernetes/object-selector.ts";
 import { isProtected } from "./data-protection.ts";

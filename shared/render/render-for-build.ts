@@ -1,7 +1,7 @@
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
-import { stringifySorted } from "../documents/canonical-json.ts";
-import type { Delegation } from "../documents/root.ts";
-import type { VariableDeclaration } from "../documents/variable.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
+import { stringifySorted } from "../contract/documents/canonical-json.ts";
+import type { Delegation } from "../contract/documents/root.ts";
+import type { VariableDeclaration } from "../contract/documents/variable.ts";
 import { AppError } from "../errors.ts";
 import { imagesOf } from "./images.ts";
 import { installerRefusals } from "./installer-kinds.ts";

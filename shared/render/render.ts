@@ -1,10 +1,10 @@
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
+import { equalJson, stringifySorted } from "../contract/documents/canonical-json.ts";
+import { matchesLabels } from "../contract/documents/label-selector.ts";
+import type { Delegation } from "../contract/documents/root.ts";
+import type { VariableValues } from "../contract/documents/schema-types.ts";
+import type { SiteRecord } from "../contract/documents/site-record.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
-import { equalJson, stringifySorted } from "../documents/canonical-json.ts";
-import { matchesLabels } from "../documents/label-selector.ts";
-import type { Delegation } from "../documents/root.ts";
-import type { VariableValues } from "../documents/schema-types.ts";
-import type { SiteRecord } from "../documents/site-record.ts";
 import { AppError } from "../errors.ts";
 import {
   formatRef,

@@ -1,5 +1,5 @@
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
-import { type VariableDeclaration, valueProblem } from "../documents/variable.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
+import { type VariableDeclaration, valueProblem } from "../contract/documents/variable.ts";
 import type { Value } from "./variable-values.ts";
 
 /** The characters of sample texts, in the order of preference. */

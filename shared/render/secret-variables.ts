@@ -3,11 +3,11 @@
  * Secrets.
  */
 
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
+import type { SiteRecord } from "../contract/documents/site-record.ts";
+import { sealedValuesOf } from "../contract/documents/site-secrets.ts";
+import { jsonPointer } from "../contract/documents/validate.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
-import type { SiteRecord } from "../documents/site-record.ts";
-import { sealedValuesOf } from "../documents/site-secrets.ts";
-import { jsonPointer } from "../documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { isSecret, type Json, type KubeObject, objectAt } from "../kubernetes/kube-object.ts";
 import { parseReference } from "./encodings.ts";

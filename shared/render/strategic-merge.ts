@@ -1,4 +1,4 @@
-import { jsonPointer } from "../documents/validate.ts";
+import { jsonPointer } from "../contract/documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { isJsonObject, type Json, type JsonObject, type KubeObject } from "../kubernetes/kube-object.ts";
 import { BUILT_IN, FIELDS } from "./merge-keys.ts";

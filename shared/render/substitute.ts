@@ -1,5 +1,5 @@
-import { FILE_MAX_BYTES } from "../documents/bundle-manifest.ts";
-import { jsonPointer } from "../documents/validate.ts";
+import { FILE_MAX_BYTES } from "../contract/documents/bundle-manifest.ts";
+import { jsonPointer } from "../contract/documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { isJsonObject, type Json, type KubeObject } from "../kubernetes/kube-object.ts";
 import { encode, expandText, guardProblem, parseReference, type Reference } from "./encodings.ts";

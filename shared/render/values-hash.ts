@@ -1,6 +1,6 @@
+import { stringifySorted } from "../contract/documents/canonical-json.ts";
+import type { VariableValues } from "../contract/documents/schema-types.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
-import { stringifySorted } from "../documents/canonical-json.ts";
-import type { VariableValues } from "../documents/schema-types.ts";
 
 /**
  * Identifies a set of values in messages and on disk. The hash is the first 8 bytes of the SHA-256

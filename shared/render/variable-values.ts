@@ -1,8 +1,8 @@
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
-import type { VariableValues } from "../documents/schema-types.ts";
-import type { SiteRecord } from "../documents/site-record.ts";
-import { validationIssues } from "../documents/validate.ts";
-import { type VariableDeclaration, valueProblem, variableDeclaration } from "../documents/variable.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
+import type { VariableValues } from "../contract/documents/schema-types.ts";
+import type { SiteRecord } from "../contract/documents/site-record.ts";
+import { validationIssues } from "../contract/documents/validate.ts";
+import { type VariableDeclaration, valueProblem, variableDeclaration } from "../contract/documents/variable.ts";
 import { AppError } from "../errors.ts";
 import { ownValue } from "../own-value.ts";
 

@@ -1,4 +1,4 @@
-import { type Rollout, rolloutFile, withRolloutDefaults } from "../documents/rollout.ts";
+import { type Rollout, rolloutFile, withRolloutDefaults } from "../contract/documents/rollout.ts";
 import { AppError } from "../errors.ts";
 import { decodeText } from "../files/decode-text.ts";
 import { readYamlWithLines } from "../yaml/read-yaml.ts";

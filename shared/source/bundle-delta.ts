@@ -1,4 +1,4 @@
-import { type BundleFile, type BundleManifest } from "../documents/bundle-manifest.ts";
+import { type BundleFile, type BundleManifest } from "../contract/documents/bundle-manifest.ts";
 import { AppError } from "../errors.ts";
 import { compressZstdInBackground, decompressZstd } from "../files/zstd.ts";
 import type { SignedDocument } from "../ports.ts";

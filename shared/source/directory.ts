@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
+import { DRIVE_PATHS } from "../contract/messages/drive.ts";
 import { AppError, messageOf } from "../errors.ts";
 import { openRegularFile } from "../files/regular-file.ts";
-import { DRIVE_PATHS } from "../messages/drive.ts";
 import { readAll } from "./mirror-files.ts";
 import { INDEX_MAX_BYTES, mirrorPath, readIndex } from "./mirror-layout.ts";
 import { mirrorSource } from "./mirror-source.ts";

@@ -3,7 +3,7 @@
  * in its own folder.
  */
 import { join } from "node:path";
-import { BUNDLE_MAX_BYTES } from "../documents/bundle-manifest.ts";
+import { BUNDLE_MAX_BYTES } from "../contract/documents/bundle-manifest.ts";
 import { AppError } from "../errors.ts";
 import type { SignedDocument } from "../ports.ts";
 import { type Files, GitBranch } from "./git-branch.ts";

@@ -1,4 +1,4 @@
-import type { BundleFile } from "../documents/bundle-manifest.ts";
+import type { BundleFile } from "../contract/documents/bundle-manifest.ts";
 import { AppError } from "../errors.ts";
 import { decompressZstdChunks } from "../files/zstd.ts";
 import { mirrorPath, packedMaxBytes } from "./mirror-layout.ts";

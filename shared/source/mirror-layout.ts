@@ -1,6 +1,5 @@
 import * as z from "zod/mini";
-import { sha256Hex } from "../crypto/sha256.ts";
-import { parseCanonicalJson } from "../documents/canonical-json.ts";
+import { parseCanonicalJson } from "../contract/documents/canonical-json.ts";
 import {
   count,
   dnsLabel,
@@ -11,8 +10,9 @@ import {
   textPattern,
   version,
   versionOrder,
-} from "../documents/schema-types.ts";
-import { validate } from "../documents/validate.ts";
+} from "../contract/documents/schema-types.ts";
+import { validate } from "../contract/documents/validate.ts";
+import { sha256Hex } from "../crypto/sha256.ts";
 import { AppError, messageOf } from "../errors.ts";
 import { compressZstd, decompressZstd } from "../files/zstd.ts";
 import type { SignedDocument } from "../ports.ts";

@@ -1,6 +1,6 @@
+import { type BundleFile, bundleManifest } from "../contract/documents/bundle-manifest.ts";
+import { shortenDigest } from "../contract/documents/schema-types.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
-import { type BundleFile, bundleManifest } from "../documents/bundle-manifest.ts";
-import { shortenDigest } from "../documents/schema-types.ts";
 import { AppError } from "../errors.ts";
 import type { SignedDocument } from "../ports.ts";
 import { DELTA_MAX_BYTES } from "./bundle-delta.ts";

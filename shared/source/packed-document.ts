@@ -1,4 +1,4 @@
-import { BUNDLE_MAX_BYTES } from "../documents/bundle-manifest.ts";
+import { BUNDLE_MAX_BYTES } from "../contract/documents/bundle-manifest.ts";
 import { AppError } from "../errors.ts";
 import { isJsonObject } from "../kubernetes/kube-object.ts";
 import type { SignedDocument } from "../ports.ts";

@@ -1,4 +1,4 @@
-import type { FileAnswer, FileRequest } from "../messages/mirror-file.ts";
+import type { FileAnswer, FileRequest } from "../contract/messages/mirror-file.ts";
 import type { MirrorFiles } from "./mirror-files.ts";
 import { fileId, type MirrorIndex, mirrorPath, readIndex } from "./mirror-layout.ts";
 

@@ -1,4 +1,4 @@
-import type { BundleFile } from "../documents/bundle-manifest.ts";
+import type { BundleFile } from "../contract/documents/bundle-manifest.ts";
 import type { SignedDocument } from "../ports.ts";
 
 /**

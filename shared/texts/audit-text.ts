@@ -1,5 +1,5 @@
-import type { AuditList } from "../api/people.ts";
-import { shortenDigestsIn } from "../documents/short-digests.ts";
+import type { AuditList } from "../contract/api/people.ts";
+import { shortenDigestsIn } from "../contract/documents/short-digests.ts";
 import { isJsonObject } from "../kubernetes/kube-object.ts";
 
 /** Returns one line for each field that has changed, such as `phase: rolling → paused`. */

@@ -1,5 +1,5 @@
-import type { SiteView } from "../api/fleet.ts";
-import type { BehindView } from "../api/standing.ts";
+import type { SiteView } from "../contract/api/fleet.ts";
+import type { BehindView } from "../contract/api/standing.ts";
 
 /** If `next` names a site, it is the first of `sites`. */
 export interface BehindGroup extends BehindView {

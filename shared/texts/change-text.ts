@@ -1,5 +1,5 @@
-import type { ChangeOrigin, OriginKind } from "../api/change-origin.ts";
-import type { SiteChangeView } from "../api/site.ts";
+import type { ChangeOrigin, OriginKind } from "../contract/api/change-origin.ts";
+import type { SiteChangeView } from "../contract/api/site.ts";
 
 type Version = SiteChangeView["to"];
 

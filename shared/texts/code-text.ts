@@ -1,4 +1,4 @@
-import type { SiteOutcome } from "../documents/rollout.ts";
+import type { SiteOutcome } from "../contract/documents/rollout.ts";
 import type { ErrorCode } from "../errors.ts";
 
 /** Explains each error code. These texts are shown if a site has sent a code without a message. */

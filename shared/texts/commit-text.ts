@@ -1,4 +1,4 @@
-import type { CommitStage, CommitView } from "../api/commits.ts";
+import type { CommitStage, CommitView } from "../contract/api/commits.ts";
 import { listFirst } from "../list-first.ts";
 import { waitText } from "./forecast-text.ts";
 import { formatCount } from "./labels.ts";

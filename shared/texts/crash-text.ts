@@ -1,6 +1,6 @@
-import type { Crash, CrashCounts, CrashesView } from "../api/crashes.ts";
-import type { BundleView } from "../api/fleet.ts";
-import type { SiteObjectList } from "../api/site.ts";
+import type { Crash, CrashCounts, CrashesView } from "../contract/api/crashes.ts";
+import type { BundleView } from "../contract/api/fleet.ts";
+import type { SiteObjectList } from "../contract/api/site.ts";
 import { formatCount, formatMinute, type Label } from "./labels.ts";
 import { sitesOf } from "./site-health.ts";
 

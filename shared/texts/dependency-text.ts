@@ -1,5 +1,5 @@
-import type { DependencyName, DependencyView } from "../api/dependencies.ts";
-import type { FleetView } from "../api/fleet.ts";
+import type { DependencyName, DependencyView } from "../contract/api/dependencies.ts";
+import type { FleetView } from "../contract/api/fleet.ts";
 import { bad, type Finding, ok } from "../finding.ts";
 import { ownValue } from "../own-value.ts";
 

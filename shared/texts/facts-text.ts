@@ -1,7 +1,7 @@
-import type { FactsView } from "../api/facts.ts";
+import type { FactsView } from "../contract/api/facts.ts";
+import { describeDisk, LOAD_STEPS, type NodeFacts } from "../contract/messages/facts.ts";
 import { formatDuration } from "../format-duration.ts";
 import { SET_UP_FAILOVER } from "../kubernetes/agent-failover.ts";
-import { describeDisk, LOAD_STEPS, type NodeFacts } from "../messages/facts.ts";
 import { formatTime, type ReaderNow } from "./time-text.ts";
 
 /** People can search and compare the nodes of a fleet by these facts. */

@@ -1,5 +1,5 @@
 /** Pages and commands say with these words what became of a version in a rollout. */
-import type { FateState, FateView } from "../api/bundle.ts";
+import type { FateState, FateView } from "../contract/api/bundle.ts";
 import { type Label, PHASE } from "./labels.ts";
 
 const LABELS: Readonly<Record<FateState, Label>> = {

@@ -1,5 +1,5 @@
-import type { RunView } from "../api/fleet.ts";
-import type { Forecast, ForecastWait } from "../api/forecast.ts";
+import type { RunView } from "../contract/api/fleet.ts";
+import type { Forecast, ForecastWait } from "../contract/api/forecast.ts";
 import { atTime } from "./time-text.ts";
 
 /** Each text continues "The run". */

@@ -1,4 +1,4 @@
-import type { FleetView, FreezeView, UnfinishedRun } from "../api/fleet.ts";
+import type { FleetView, FreezeView, UnfinishedRun } from "../contract/api/fleet.ts";
 import { formatTime, type ReaderNow } from "./time-text.ts";
 import { blockersOf } from "./verdict.ts";
 

@@ -1,4 +1,4 @@
-import type { RunView, WaveView } from "../api/fleet.ts";
+import type { RunView, WaveView } from "../contract/api/fleet.ts";
 
 /**
  * Returns the state to show for a wave. The API still calls a wave `open` if its run has stopped.

@@ -1,4 +1,4 @@
-import type { SiteView } from "../api/fleet.ts";
+import type { SiteView } from "../contract/api/fleet.ts";
 
 /** An object that its bundle no longer has, with the sites that keep it for the same reason. */
 export interface KeptGroup {

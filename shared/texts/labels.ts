@@ -1,11 +1,19 @@
-import type { BundleState, BundleView, Connection, EventView, RolloutView, RunView, SiteView } from "../api/fleet.ts";
-import type { RunSummary } from "../api/rollout.ts";
-import type { Failure, SiteNote } from "../api/run-status.ts";
-import type { SiteObjectList } from "../api/site.ts";
-import { downloadsImages, type SiteOutcome } from "../documents/rollout.ts";
+import type {
+  BundleState,
+  BundleView,
+  Connection,
+  EventView,
+  RolloutView,
+  RunView,
+  SiteView,
+} from "../contract/api/fleet.ts";
+import type { RunSummary } from "../contract/api/rollout.ts";
+import type { Failure, SiteNote } from "../contract/api/run-status.ts";
+import type { SiteObjectList } from "../contract/api/site.ts";
+import { downloadsImages, type SiteOutcome } from "../contract/documents/rollout.ts";
+import type { EventKind } from "../contract/messages/event.ts";
+import { type BundleFlag } from "../contract/messages/report.ts";
 import { formatDuration } from "../format-duration.ts";
-import type { EventKind } from "../messages/event.ts";
-import { type BundleFlag } from "../messages/report.ts";
 import type { SiteVerb, Verb } from "../run-verbs.ts";
 import { eventOriginText } from "./change-text.ts";
 import { verdictOf } from "./verdict.ts";

@@ -1,5 +1,5 @@
-import type { SiteView } from "../api/fleet.ts";
-import type { NetworkView, SettingsView } from "../api/network.ts";
+import type { SiteView } from "../contract/api/fleet.ts";
+import type { NetworkView, SettingsView } from "../contract/api/network.ts";
 import { formatDuration, formatExactDuration } from "../format-duration.ts";
 
 const TRANSPORT: Readonly<Record<NetworkView["transport"], string>> = {

@@ -1,5 +1,5 @@
-import type { FindingView } from "../api/finding.ts";
-import type { RanVersion } from "../api/site-past.ts";
+import type { FindingView } from "../contract/api/finding.ts";
+import type { RanVersion } from "../contract/api/site-past.ts";
 import { originText } from "./change-text.ts";
 import { atTime, formatTime } from "./time-text.ts";
 

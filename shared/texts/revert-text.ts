@@ -1,6 +1,6 @@
 /** These sentences describe the revert of a bundle, in `skerry revert` and in the web UI. */
 
-import type { BundleRevertView } from "../api/bundle-revert.ts";
+import type { BundleRevertView } from "../contract/api/bundle-revert.ts";
 import { listFirst } from "../list-first.ts";
 import { command } from "./behind-reasons.ts";
 import { formatCount } from "./labels.ts";

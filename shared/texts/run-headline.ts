@@ -1,4 +1,4 @@
-import type { RunView } from "../api/fleet.ts";
+import type { RunView } from "../contract/api/fleet.ts";
 import { listFirst } from "../list-first.ts";
 import { removalAdvice } from "./behind-reasons.ts";
 import { FAILED_OUTCOMES, hasFailed, type Tone } from "./labels.ts";

@@ -1,5 +1,5 @@
-import type { BundleState, BundleView, HealthCounts } from "../api/fleet.ts";
-import { isHealthy } from "../messages/report.ts";
+import type { BundleState, BundleView, HealthCounts } from "../contract/api/fleet.ts";
+import { isHealthy } from "../contract/messages/report.ts";
 
 /**
  * Health answers the first question in an incident: do the site's applications work right now? A

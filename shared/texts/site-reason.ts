@@ -1,7 +1,7 @@
-import type { BundleView, SiteView } from "../api/fleet.ts";
-import { type SiteOutcome } from "../documents/rollout.ts";
-import { isHealthy } from "../messages/report.ts";
-import { describeSuspensions, suspensionsOf } from "../messages/suspension.ts";
+import type { BundleView, SiteView } from "../contract/api/fleet.ts";
+import { type SiteOutcome } from "../contract/documents/rollout.ts";
+import { isHealthy } from "../contract/messages/report.ts";
+import { describeSuspensions, suspensionsOf } from "../contract/messages/suspension.ts";
 import { codeText } from "./code-text.ts";
 import { hasWantedFailed, targetName } from "./labels.ts";
 

@@ -1,4 +1,4 @@
-import type { BundleRevertView } from "../api/bundle-revert.ts";
+import type { BundleRevertView } from "../contract/api/bundle-revert.ts";
 import { shellLine } from "../shell-line.ts";
 
 /** Returns the command that takes the reverted versions out of `main`, or null if there is none. */

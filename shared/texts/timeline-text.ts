@@ -1,4 +1,4 @@
-import type { TimelineEntry } from "../api/timeline.ts";
+import type { TimelineEntry } from "../contract/api/timeline.ts";
 import { formatDuration } from "../format-duration.ts";
 import { formatTime } from "./time-text.ts";
 

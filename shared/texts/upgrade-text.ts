@@ -1,4 +1,4 @@
-import type { SiteChange } from "../api/verb.ts";
+import type { SiteChange } from "../contract/api/verb.ts";
 import { listFirst } from "../list-first.ts";
 
 const NAMED_SITES = 5;

@@ -1,5 +1,5 @@
-import type { FleetView, RevertView, RunView, WaveView } from "../api/fleet.ts";
-import type { SiteOutcome } from "../documents/rollout.ts";
+import type { FleetView, RevertView, RunView, WaveView } from "../contract/api/fleet.ts";
+import type { SiteOutcome } from "../contract/documents/rollout.ts";
 import { listFirst } from "../list-first.ts";
 import { type FleetVerb, isVerbAllowed, type Verb } from "../run-verbs.ts";
 import { command } from "./behind-reasons.ts";

@@ -1,5 +1,5 @@
-import type { RunView, Verdict } from "../api/fleet.ts";
-import type { HeldByView } from "../api/run-status.ts";
+import type { RunView, Verdict } from "../contract/api/fleet.ts";
+import type { HeldByView } from "../contract/api/run-status.ts";
 
 /** The hub sends no verdict for a run that has ended for good. */
 export function verdictOf({ verdict, phase }: Pick<RunView, "phase" | "verdict">): Verdict {

@@ -1,5 +1,5 @@
-import type { JoinList } from "../api/joins.ts";
-import type { JoinStatement } from "../messages/join.ts";
+import type { JoinList } from "../contract/api/joins.ts";
+import type { JoinStatement } from "../contract/messages/join.ts";
 
 type Request = JoinList["requests"][number];
 

@@ -1,8 +1,8 @@
+import { validate } from "../contract/documents/validate.ts";
+import { ASSIGN_MAX_BYTES, type AssignmentSet, assignmentSet } from "../contract/messages/assignment.ts";
+import { BODY_MAX_BYTES, FRAME_NAMESPACE, topicOf } from "../contract/messages/protocol.ts";
 import { openFrame } from "../crypto/signed-message.ts";
-import { validate } from "../documents/validate.ts";
 import { AppError } from "../errors.ts";
-import { ASSIGN_MAX_BYTES, type AssignmentSet, assignmentSet } from "../messages/assignment.ts";
-import { BODY_MAX_BYTES, FRAME_NAMESPACE, topicOf } from "../messages/protocol.ts";
 import { roleSigners, type TrustedRoot } from "./root.ts";
 
 declare const verified: unique symbol;

@@ -1,5 +1,5 @@
+import type { BundleFile } from "../contract/documents/bundle-manifest.ts";
 import { type Sha256Stream, sha256Hex, sha256Stream } from "../crypto/sha256.ts";
-import type { BundleFile } from "../documents/bundle-manifest.ts";
 import { AppError } from "../errors.ts";
 import { isJsonObject, type KubeObject } from "../kubernetes/kube-object.ts";
 

@@ -1,19 +1,19 @@
-import { sha256Hex } from "../crypto/sha256.ts";
 import {
   BUNDLE_MAX_BYTES,
   BUNDLE_NAMESPACE,
   type BundleManifest,
   bundleManifest,
-} from "../documents/bundle-manifest.ts";
-import { parseCanonicalJson } from "../documents/canonical-json.ts";
-import { matchesLabels } from "../documents/label-selector.ts";
-import { type Delegation, delegationFor } from "../documents/root.ts";
-import { compareVersionOrder, durationMs, type VersionOrder } from "../documents/schema-types.ts";
-import type { SiteRecord } from "../documents/site-record.ts";
-import { validate } from "../documents/validate.ts";
+} from "../contract/documents/bundle-manifest.ts";
+import { parseCanonicalJson } from "../contract/documents/canonical-json.ts";
+import { matchesLabels } from "../contract/documents/label-selector.ts";
+import { type Delegation, delegationFor } from "../contract/documents/root.ts";
+import { compareVersionOrder, durationMs, type VersionOrder } from "../contract/documents/schema-types.ts";
+import type { SiteRecord } from "../contract/documents/site-record.ts";
+import { validate } from "../contract/documents/validate.ts";
+import type { BundleFlag } from "../contract/messages/report.ts";
+import { sha256Hex } from "../crypto/sha256.ts";
 import { AppError, isRefusal } from "../errors.ts";
 import type { KubeObject } from "../kubernetes/kube-object.ts";
-import type { BundleFlag } from "../messages/report.ts";
 import { ownValue } from "../own-value.ts";
 import type { SignedDocument } from "../ports.ts";
 import { compareSemver, parseSemver } from "../semver.ts";

@@ -1,9 +1,9 @@
+import { stringifySorted } from "../contract/documents/canonical-json.ts";
+import { shortenDigest } from "../contract/documents/schema-types.ts";
+import { validate } from "../contract/documents/validate.ts";
+import { DIFF_MAX_BYTES, type Diff, diff } from "../contract/messages/diff.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
-import { stringifySorted } from "../documents/canonical-json.ts";
-import { shortenDigest } from "../documents/schema-types.ts";
-import { validate } from "../documents/validate.ts";
 import { AppError } from "../errors.ts";
-import { DIFF_MAX_BYTES, type Diff, diff } from "../messages/diff.ts";
 
 /** Returns the hash by which reports refer to a diff. */
 export function hashDiff(of: Diff): string {

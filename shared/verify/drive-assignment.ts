@@ -1,8 +1,8 @@
+import { validate } from "../contract/documents/validate.ts";
+import { ASSIGN_MAX_BYTES } from "../contract/messages/assignment.ts";
+import { type DriveAssignment, driveAssignment, driveAssignmentChannel } from "../contract/messages/drive.ts";
+import { BODY_MAX_BYTES } from "../contract/messages/protocol.ts";
 import { openFrame } from "../crypto/signed-message.ts";
-import { validate } from "../documents/validate.ts";
-import { ASSIGN_MAX_BYTES } from "../messages/assignment.ts";
-import { type DriveAssignment, driveAssignment, driveAssignmentChannel } from "../messages/drive.ts";
-import { BODY_MAX_BYTES } from "../messages/protocol.ts";
 import { roleSigners, type TrustedRoot } from "./root.ts";
 
 /** Throws a refusal unless a hub that the root names has signed the message for this site. */

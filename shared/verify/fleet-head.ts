@@ -1,7 +1,7 @@
-import { equalJson, parseCanonicalJson } from "../documents/canonical-json.ts";
-import { type FleetHead, fleetHead, HEAD_MAX_BYTES, HEAD_NAMESPACE } from "../documents/fleet-head.ts";
-import { compareVersionOrder, durationMs, type VersionOrder } from "../documents/schema-types.ts";
-import { validate } from "../documents/validate.ts";
+import { equalJson, parseCanonicalJson } from "../contract/documents/canonical-json.ts";
+import { type FleetHead, fleetHead, HEAD_MAX_BYTES, HEAD_NAMESPACE } from "../contract/documents/fleet-head.ts";
+import { compareVersionOrder, durationMs, type VersionOrder } from "../contract/documents/schema-types.ts";
+import { validate } from "../contract/documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { ownValue } from "../own-value.ts";
 import type { SignedDocument } from "../ports.ts";

@@ -1,5 +1,5 @@
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
-import { compareVersionOrder, type VersionOrder } from "../documents/schema-types.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
+import { compareVersionOrder, type VersionOrder } from "../contract/documents/schema-types.ts";
 import { isAtLeast } from "../semver.ts";
 
 export interface CommittedVersion {

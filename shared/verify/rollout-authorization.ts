@@ -1,11 +1,11 @@
-import { parseCanonicalJson } from "../documents/canonical-json.ts";
+import { parseCanonicalJson } from "../contract/documents/canonical-json.ts";
 import {
   ROLLOUT_AUTHORIZATION_MAX_BYTES,
   ROLLOUT_AUTHORIZATION_NAMESPACE,
   type RolloutAuthorization,
   rolloutAuthorization,
-} from "../documents/rollout-authorization.ts";
-import { validate } from "../documents/validate.ts";
+} from "../contract/documents/rollout-authorization.ts";
+import { validate } from "../contract/documents/validate.ts";
 import { AppError } from "../errors.ts";
 import type { SignedDocument } from "../ports.ts";
 import { roleSigners, type TrustedRoot } from "./root.ts";

@@ -1,5 +1,5 @@
+import { ROOT_NAMESPACE } from "../contract/documents/root.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
-import { ROOT_NAMESPACE } from "../documents/root.ts";
 import { AppError, isRefusal } from "../errors.ts";
 import type { SignedDocument } from "../ports.ts";
 import { parseRoot, roleSigners, rootPath, type TrustedRoot, verifyNextRoot, verifyPinnedRoot } from "./root.ts";

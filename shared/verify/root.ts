@@ -1,6 +1,4 @@
-import { sha256Hex } from "../crypto/sha256.ts";
-import { type PublicKey, parsePublicKey } from "../crypto/ssh-public-key.ts";
-import { parseCanonicalJson } from "../documents/canonical-json.ts";
+import { parseCanonicalJson } from "../contract/documents/canonical-json.ts";
 import {
   type Delegation,
   ROOT_MAX_BYTES,
@@ -10,8 +8,10 @@ import {
   rootDocument,
   type SigningRole,
   type SigningRoleName,
-} from "../documents/root.ts";
-import { validate } from "../documents/validate.ts";
+} from "../contract/documents/root.ts";
+import { validate } from "../contract/documents/validate.ts";
+import { sha256Hex } from "../crypto/sha256.ts";
+import { type PublicKey, parsePublicKey } from "../crypto/ssh-public-key.ts";
 import { AppError } from "../errors.ts";
 import type { SignedDocument } from "../ports.ts";
 import { requireThreshold, type Signers } from "./threshold.ts";

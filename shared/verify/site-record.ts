@@ -1,7 +1,7 @@
+import { equalJson, parseCanonicalJson } from "../contract/documents/canonical-json.ts";
+import { SITE_MAX_BYTES, SITE_NAMESPACE, type SiteRecord, siteRecord } from "../contract/documents/site-record.ts";
+import { validate } from "../contract/documents/validate.ts";
 import type { verifySsh } from "../crypto/sshsig.ts";
-import { equalJson, parseCanonicalJson } from "../documents/canonical-json.ts";
-import { SITE_MAX_BYTES, SITE_NAMESPACE, type SiteRecord, siteRecord } from "../documents/site-record.ts";
-import { validate } from "../documents/validate.ts";
 import { AppError } from "../errors.ts";
 import type { SignedDocument } from "../ports.ts";
 import { roleSigners, type TrustedRoot } from "./root.ts";

@@ -2,7 +2,7 @@
  * A version's `from` names the oldest version that a site may upgrade from. A site that has missed
  * that version gets there in steps. The hub and the agent both find these steps here.
  */
-import { compareVersionOrder, type VersionOrder } from "../documents/schema-types.ts";
+import { compareVersionOrder, type VersionOrder } from "../contract/documents/schema-types.ts";
 import { compareVersions, type NumberedVersion } from "../version-order.ts";
 import { isUpgradableFrom } from "./requirements.ts";
 

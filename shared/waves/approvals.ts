@@ -1,4 +1,4 @@
-import { type Rollout, writtenWaves } from "../documents/rollout.ts";
+import { type Rollout, writtenWaves } from "../contract/documents/rollout.ts";
 import type { Plan } from "./plan.ts";
 
 /** How many people must approve this wave before the next one opens. */

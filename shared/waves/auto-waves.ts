@@ -3,7 +3,7 @@
  * best in `npm run sim`. Such a plan is never refused, and has no empty wave.
  */
 
-import { PLANNED_FAILURE, type Rollout } from "../documents/rollout.ts";
+import { PLANNED_FAILURE, type Rollout } from "../contract/documents/rollout.ts";
 import { ownValue } from "../own-value.ts";
 import { chooseSites } from "./choose-sites.ts";
 import { minCount } from "./percent.ts";

@@ -1,7 +1,7 @@
+import { matchesLabels } from "../contract/documents/label-selector.ts";
+import { type Rollout, type RolloutWave, writtenWaves } from "../contract/documents/rollout.ts";
+import { durationMs } from "../contract/documents/schema-types.ts";
 import { sha256Hex } from "../crypto/sha256.ts";
-import { matchesLabels } from "../documents/label-selector.ts";
-import { type Rollout, type RolloutWave, writtenWaves } from "../documents/rollout.ts";
-import { durationMs } from "../documents/schema-types.ts";
 import { AppError } from "../errors.ts";
 import { listFirst } from "../list-first.ts";
 import { ownValue } from "../own-value.ts";

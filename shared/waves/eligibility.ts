@@ -1,4 +1,9 @@
-import { compareVersionOrder, matchesAnyPattern, shortenDigest, type VersionOrder } from "../documents/schema-types.ts";
+import {
+  compareVersionOrder,
+  matchesAnyPattern,
+  shortenDigest,
+  type VersionOrder,
+} from "../contract/documents/schema-types.ts";
 import { ownValue } from "../own-value.ts";
 import { isInScope } from "../verify/bundle.ts";
 import type { ExcludedSite, Target } from "./plan.ts";

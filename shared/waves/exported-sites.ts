@@ -1,4 +1,4 @@
-import type { FleetExport } from "../api/fleet-export.ts";
+import type { FleetExport } from "../contract/api/fleet-export.ts";
 import type { PlanSite } from "./plan.ts";
 
 /** Returns the sites of an export as the hub sees them when it plans a run of this rollout. */

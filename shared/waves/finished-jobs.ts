@@ -1,5 +1,5 @@
-import type { FinishedJob } from "../api/run-status.ts";
-import { shortenDigest } from "../documents/schema-types.ts";
+import type { FinishedJob } from "../contract/api/run-status.ts";
+import { shortenDigest } from "../contract/documents/schema-types.ts";
 import { compareVersions } from "../version-order.ts";
 import { isDowngrade } from "./eligibility.ts";
 import type { Plan, Target } from "./plan.ts";

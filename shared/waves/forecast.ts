@@ -1,6 +1,6 @@
-import type { Forecast, ForecastWait } from "../api/forecast.ts";
-import type { Rollout } from "../documents/rollout.ts";
-import { formatTimestamp, type Labels } from "../documents/schema-types.ts";
+import type { Forecast, ForecastWait } from "../contract/api/forecast.ts";
+import type { Rollout } from "../contract/documents/rollout.ts";
+import { formatTimestamp, type Labels } from "../contract/documents/schema-types.ts";
 import { earliestStart } from "../verify/bundle.ts";
 import { minCount, quorumSize } from "./percent.ts";
 import type { PlannedWave, Target } from "./plan.ts";

@@ -1,5 +1,5 @@
-import type { Rollout } from "../documents/rollout.ts";
-import { hubValueProblem, type VariableDeclaration } from "../documents/variable.ts";
+import type { Rollout } from "../contract/documents/rollout.ts";
+import { hubValueProblem, type VariableDeclaration } from "../contract/documents/variable.ts";
 import { AppError } from "../errors.ts";
 import { ownValue } from "../own-value.ts";
 import type { Plan } from "./plan.ts";

@@ -1,7 +1,7 @@
-import type { FleetExport } from "../api/fleet-export.ts";
-import type { Forecast } from "../api/forecast.ts";
-import type { Rollout } from "../documents/rollout.ts";
-import { compareVersionOrder, durationMs, shortenDigest } from "../documents/schema-types.ts";
+import type { FleetExport } from "../contract/api/fleet-export.ts";
+import type { Forecast } from "../contract/api/forecast.ts";
+import type { Rollout } from "../contract/documents/rollout.ts";
+import { compareVersionOrder, durationMs, shortenDigest } from "../contract/documents/schema-types.ts";
 import { hashValues } from "../render/values-hash.ts";
 import { soonerAdvice } from "../texts/forecast-text.ts";
 import { approvalsAfter } from "./approvals.ts";

@@ -1,6 +1,6 @@
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
-import type { Labels, VariableValues, VersionOrder } from "../documents/schema-types.ts";
-import type { ReportItem } from "../messages/report.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
+import type { Labels, VariableValues, VersionOrder } from "../contract/documents/schema-types.ts";
+import type { ReportItem } from "../contract/messages/report.ts";
 
 /** A site as the planner sees it, with its signed record and its last report. */
 export interface PlanSite {

@@ -1,7 +1,7 @@
 /** This file says what it means for a plan that owners or visitors decide at some of its sites. */
 
-import type { FleetExport } from "../api/fleet-export.ts";
-import type { Rollout } from "../documents/rollout.ts";
+import type { FleetExport } from "../contract/api/fleet-export.ts";
+import type { Rollout } from "../contract/documents/rollout.ts";
 import { listFirst } from "../list-first.ts";
 import { quorumSize } from "./percent.ts";
 import type { Plan } from "./plan.ts";

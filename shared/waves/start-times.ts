@@ -1,6 +1,6 @@
+import type { Rollout } from "../contract/documents/rollout.ts";
+import { durationMs, type Labels } from "../contract/documents/schema-types.ts";
 import { type Cron, lastOccurrence, nextOccurrence, parseCron } from "../cron.ts";
-import type { Rollout } from "../documents/rollout.ts";
-import { durationMs, type Labels } from "../documents/schema-types.ts";
 import { timeZoneOf, ZONE_LABEL } from "./time-zone.ts";
 
 /** Times are in ms. A freeze without an end has `until: null`. */

@@ -1,4 +1,4 @@
-import { type Rollout, writtenWaves } from "../documents/rollout.ts";
+import { type Rollout, writtenWaves } from "../contract/documents/rollout.ts";
 import { listFirst } from "../list-first.ts";
 import { ownValue } from "../own-value.ts";
 import type { Plan, PlanSite } from "./plan.ts";

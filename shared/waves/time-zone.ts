@@ -1,7 +1,7 @@
+import { matchesLabels } from "../contract/documents/label-selector.ts";
+import type { Rollout } from "../contract/documents/rollout.ts";
+import { type Labels } from "../contract/documents/schema-types.ts";
 import { abbreviationWarning, isTimeZone } from "../cron.ts";
-import { matchesLabels } from "../documents/label-selector.ts";
-import type { Rollout } from "../documents/rollout.ts";
-import { type Labels } from "../documents/schema-types.ts";
 import { listFirst } from "../list-first.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
+import type { BundleManifest } from "../contract/documents/bundle-manifest.ts";
 import type { PruneAllow } from "../render/data-protection.ts";
 
 interface Rules {

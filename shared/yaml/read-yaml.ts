@@ -1,6 +1,6 @@
 import type * as z from "zod/mini";
 import { closestMatch } from "../closest-match.ts";
-import { schemaError, validationIssues } from "../documents/validate.ts";
+import { schemaError, validationIssues } from "../contract/documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { readYamlDocuments } from "./yaml-documents.ts";
 

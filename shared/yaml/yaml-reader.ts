@@ -1,5 +1,5 @@
 import { EVENT_ID, type Event, getScalarValue, SCALAR_STYLE } from "js-yaml";
-import { jsonPointer } from "../documents/validate.ts";
+import { jsonPointer } from "../contract/documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { hasNoBreakSpace, NO_BREAK_SPACE } from "./no-break-space.ts";
 import { Anchors } from "./yaml-alias.ts";

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { workloadsToProbe } from "../../agent/losses/admission-changes.ts";
 import { healthOf } from "../../agent/observe/health.ts";
 import { readBundleSource } from "../../cli/build/bundle-source.ts";
-import { rolloutFile } from "../../shared/documents/rollout.ts";
+import { rolloutFile } from "../../shared/contract/documents/rollout.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { forecastLosses } from "../../shared/render/losses.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";

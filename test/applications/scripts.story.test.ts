@@ -4,8 +4,8 @@ import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { runProcess } from "../../cli/run-process.ts";
-import { rolloutFile } from "../../shared/documents/rollout.ts";
-import { durationMs } from "../../shared/documents/schema-types.ts";
+import { rolloutFile } from "../../shared/contract/documents/rollout.ts";
+import { durationMs } from "../../shared/contract/documents/schema-types.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { temporaryFile } from "../support/temporary-file.ts";
 

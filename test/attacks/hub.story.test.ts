@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import { FRAME_NAMESPACE, topicOf } from "../../shared/contract/messages/protocol.ts";
 import { encodeFrame } from "../../shared/crypto/signed-message.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { FRAME_NAMESPACE, topicOf } from "../../shared/messages/protocol.ts";
 import { keys, rootDocument, signedRoot } from "../support/fleet.ts";
 import { waitFor } from "../support/wait.ts";
 import { at, runningSite, untilCommitted, untilRefused, untilReported, untilRunning, v } from "./site.ts";

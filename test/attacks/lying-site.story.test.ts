@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { Hello } from "../../shared/messages/protocol.ts";
+import type { Hello } from "../../shared/contract/messages/protocol.ts";
 import { HubLab, hubWithSites, rollout } from "../hub/engine/hub-lab.ts";
 import { ackBody, setOf, signedByHub } from "../hub/engine/shown-frames.ts";
 import { keys } from "../support/fleet.ts";

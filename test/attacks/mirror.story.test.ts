@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
-import { HEAD_NAMESPACE } from "../../shared/documents/fleet-head.ts";
+import { HEAD_NAMESPACE } from "../../shared/contract/documents/fleet-head.ts";
 import { compressZstd } from "../../shared/files/zstd.ts";
 import { mirrorPath } from "../../shared/source/mirror-layout.ts";
 import { commitToMirror } from "../lab/mirror/folder.ts";

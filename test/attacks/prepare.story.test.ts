@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import type { Assignment } from "../../shared/messages/assignment.ts";
-import type { Diff } from "../../shared/messages/diff.ts";
-import type { PreparedRevision } from "../../shared/messages/report.ts";
+import type { Assignment } from "../../shared/contract/messages/assignment.ts";
+import type { Diff } from "../../shared/contract/messages/diff.ts";
+import type { PreparedRevision } from "../../shared/contract/messages/report.ts";
 import { verifyDiff } from "../../shared/verify/diff.ts";
 import { configMap, type SignedBundle, signedBundle } from "../support/fleet.ts";
 import { waitFor } from "../support/wait.ts";

@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
 import { ageEncrypt } from "../../shared/crypto/age-file.ts";
 import { formatAgeIdentity } from "../../shared/crypto/age-key.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { readYamlAsKubectl } from "../../shared/yaml/yaml-documents.ts";
 import { configMap, signedBundle, signedSite } from "../support/fleet.ts";

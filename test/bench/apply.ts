@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { executePlan } from "../../agent/apply/execute-plan.ts";
-import { dryRunBundle } from "../../agent/dry-run/dry-run-bundle.ts";
+import { dryRunBundle } from "../../agent/features/dry-run/dry-run-bundle.ts";
 import { connect } from "../../agent/kube/connect.ts";
 import type { Kube } from "../../agent/kube/kube.ts";
 import { LiveState } from "../../agent/observe/live-state.ts";

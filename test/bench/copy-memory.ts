@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { stateSecret } from "../../agent/failover/state-secret.ts";
+import { stateSecret } from "../../agent/features/failover/state-secret.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { COPY_FOLDER, COPY_PORT, STATE_SECRET } from "../../shared/kubernetes/agent-failover.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import type { RolloutList } from "../../shared/api/fleet.ts";
+import type { RolloutList } from "../../shared/contract/api/fleet.ts";
 import { formatAgeIdentity } from "../../shared/crypto/age-key.ts";
 import { formatEd25519 } from "../../shared/crypto/ssh-private-key.ts";
 import { selfSigned } from "../../shared/tls/certificate.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
-import { imageStoreIn } from "../../agent/images/image-store.ts";
+import { imageStoreIn } from "../../agent/features/images/image-store.ts";
 import { MIRROR_ANNOTATION, MIRROR_PORT } from "../../agent/observe/nodes.ts";
 import { agentDeployment, DEPLOYMENT_VARIABLE, FIRST_DEPLOYMENT } from "../../shared/kubernetes/agent-deployment.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";

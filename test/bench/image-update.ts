@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { downloadImage } from "../../agent/images/download-image.ts";
-import { ImageStore } from "../../agent/images/image-store.ts";
+import { downloadImage } from "../../agent/features/images/download-image.ts";
+import { ImageStore } from "../../agent/features/images/image-store.ts";
 import { AppError } from "../../shared/errors.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
 import { httpMirrorSource } from "../../shared/source/http-mirror.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import Sqlite from "better-sqlite3";
-import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp, shortenDigest } from "../../shared/contract/documents/schema-types.ts";
 import { DAY_MS, MirrorLab } from "../hub/mirror/mirror-lab.ts";
 import { type BenchResult, figureOf, machine } from "./figures.ts";
 

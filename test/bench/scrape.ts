@@ -1,4 +1,4 @@
-import { fleetMetrics } from "../../hub/metrics/fleet-metrics.ts";
+import { fleetMetrics } from "../../hub/features/metrics/fleet-metrics.ts";
 import { fleetView } from "../../hub/views/fleet/fleet-view.ts";
 import { ALL_COUNTED, sampleOf } from "../hub/rollout/samples.ts";
 import { runOf, seen, siteOf, snapshotOf } from "../hub/views/sample.ts";

@@ -1,13 +1,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { encryptEntry } from "../../cli/secrets/entry-content.ts";
-import { readValuesFile } from "../../cli/secrets/read-values-file.ts";
-import { VALUES_NAMESPACE, VALUES_PATH } from "../../cli/secrets/values-file.ts";
+import { encryptEntry } from "../../cli/features/secrets/entry-content.ts";
+import { readValuesFile } from "../../cli/features/secrets/read-values-file.ts";
+import { VALUES_NAMESPACE, VALUES_PATH } from "../../cli/features/secrets/values-file.ts";
 import { readRootChain } from "../../cli/sign/root-chain.ts";
 import { signSsh } from "../../cli/sign/sign-ssh.ts";
+import { canonicalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { generateAgeIdentity } from "../../shared/crypto/age-key.ts";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
-import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import { type FleetFixture, fleetFixture } from "../cli/fleet-fixture.ts";
 import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";
 

@@ -1,13 +1,13 @@
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import type { EventBatch } from "../../shared/contract/messages/event.ts";
+import type { Answer } from "../../shared/contract/messages/protocol.ts";
+import type { Report } from "../../shared/contract/messages/report.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { formatEd25519 } from "../../shared/crypto/ssh-private-key.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
-import type { EventBatch } from "../../shared/messages/event.ts";
-import type { Answer } from "../../shared/messages/protocol.ts";
-import type { Report } from "../../shared/messages/report.ts";
 import { imagesOf, pinnedDigest } from "../../shared/render/images.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import type { Cluster } from "../lab/demo/cluster.ts";

@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { USUAL_SECONDS } from "../../agent/hub-link/keepalive-rules.ts";
-import { UNUSED_CONNECTION_MS } from "../../shared/messages/polled-stream.ts";
+import { UNUSED_CONNECTION_MS } from "../../shared/contract/messages/polled-stream.ts";
 import { openLine } from "../lab/git/line.ts";
 import { type BenchResult, type Figure, figureOf, machine } from "./figures.ts";
 import { atRest } from "./fleet/measure.ts";

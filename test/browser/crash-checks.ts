@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { SiteObjects } from "../../shared/messages/site-objects.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteObjects } from "../../shared/contract/messages/site-objects.ts";
 import { type Check, counts } from "./check.ts";
 import { crashing, healthyInVain } from "./crash-scene.ts";
 import { lookAt } from "./failure-checks.ts";

@@ -1,4 +1,4 @@
-import { followCrashes } from "../../hub/crashes/follow-crashes.ts";
+import { followCrashes } from "../../hub/features/crashes/follow-crashes.ts";
 import { applyMessage } from "../../hub/fleet/apply-message.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
 import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
@@ -7,7 +7,7 @@ import { pendingProgress } from "../../hub/rollout/model/site-progress.ts";
 import { apiReason } from "../../hub/rollout/status/api-status.ts";
 import { reasonOf } from "../../hub/rollout/status/reasons.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { CrashDiary, DAY_MS, HOUR_MS, MINUTE_MS } from "../hub/crashes/crash-diary.ts";
 import { memberOf, NO_FACTS, reportOf, specOf, targetOf, withReport } from "../hub/rollout/samples.ts";
 import { seen } from "../hub/views/sample.ts";

@@ -1,9 +1,9 @@
 import { strict as assert } from "node:assert";
 import type { Page } from "playwright-core";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
-import type { RunChanges } from "../../shared/api/rollout.ts";
-import type { SiteDetails } from "../../shared/api/site.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import type { RunChanges } from "../../shared/contract/api/rollout.ts";
+import type { SiteDetails } from "../../shared/contract/api/site.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { axeViolations } from "./axe.ts";
 import { type Check, counts } from "./check.ts";
 import { OBJECTS } from "./objects-check.ts";

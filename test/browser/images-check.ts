@@ -1,6 +1,6 @@
 import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
-import { DOWNLOADING } from "../../shared/documents/rollout.ts";
-import type { ReportedImages } from "../../shared/messages/report.ts";
+import { DOWNLOADING } from "../../shared/contract/documents/rollout.ts";
+import type { ReportedImages } from "../../shared/contract/messages/report.ts";
 import type { Check } from "./check.ts";
 import { rolling, short } from "./scenes.ts";
 

@@ -3,7 +3,7 @@ import type { Site } from "../../hub/fleet/site.ts";
 import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
 import { reasonOfPause } from "../../hub/rollout/status/api-status.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
-import type { RunStatus } from "../../shared/api/run-status.ts";
+import type { RunStatus } from "../../shared/contract/api/run-status.ts";
 import { ALL_COUNTED, sampleOf, targetOf } from "../hub/rollout/samples.ts";
 import { seen } from "../hub/views/sample.ts";
 import type { Check } from "./check.ts";

@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { sampleOf, targetOf } from "../hub/rollout/samples.ts";
 import { seen } from "../hub/views/sample.ts";
 import { nodeOf } from "../support/facts.ts";

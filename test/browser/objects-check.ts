@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import type { SiteObjects } from "../../shared/messages/site-objects.ts";
+import type { SiteObjects } from "../../shared/contract/messages/site-objects.ts";
 import { axeViolations } from "./axe.ts";
 import type { Check } from "./check.ts";
 import { rolling } from "./scenes.ts";

@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import type { RunStatus } from "../../shared/api/run-status.ts";
+import type { RunStatus } from "../../shared/contract/api/run-status.ts";
 import { seen } from "../hub/views/sample.ts";
 import { type Check, counts, REFUSED } from "./check.ts";
 import { brokenLab, DIFF, paused, prepared, rolling, soaking, unapproved } from "./scenes.ts";

@@ -1,7 +1,7 @@
 import type { SiteJoins } from "../../hub/engine/site-joins.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { joinRequestFor, joinToken, joinTokenHash } from "../../shared/crypto/join-secret.ts";
 import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { line, trustedRoot } from "../support/fleet.ts";
 
 /** Machines that want to join: a replacement, two for one site, and one without a join file. */

@@ -1,7 +1,7 @@
 import type { FleetMember } from "../../hub/fleet/site.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { ReportItem } from "../../shared/messages/report.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { ReportItem } from "../../shared/contract/messages/report.ts";
 import { digestOf, sampleOf } from "../hub/rollout/samples.ts";
 import { seen, siteOf } from "../hub/views/sample.ts";
 import { rootDocument } from "../support/fleet.ts";

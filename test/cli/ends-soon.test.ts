@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { endingOf, endsSeenByClient } from "../../cli/inspect/ends-soon.ts";
-import type { JoinBatchView } from "../../shared/api/joins.ts";
+import type { JoinBatchView } from "../../shared/contract/api/joins.ts";
 import { type Upkeep, upkeepFindings } from "../../shared/findings/fleet-findings.ts";
 
 const NOW = Date.parse("2026-11-02T08:00:00Z");

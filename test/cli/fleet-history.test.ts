@@ -1,8 +1,8 @@
 /** These commands are used on a fleet with stages and with a past. */
 import { expect, onTestFinished, test } from "vitest";
 import { limitedHub } from "../../hub/views/limited/limited-hub.ts";
-import type { RunView } from "../../shared/api/fleet.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import type { RunView } from "../../shared/contract/api/fleet.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { statusOf } from "../../shared/findings/status/fleet-status.ts";
 import { DAY_MS } from "../hub/crashes/crash-diary.ts";
 import { ShopLab } from "../hub/views/shop-lab.ts";

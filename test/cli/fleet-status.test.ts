@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { statusLines } from "../../cli/commands/fleet/status-text.ts";
-import type { FleetView, RunView } from "../../shared/api/fleet.ts";
+import type { FleetView, RunView } from "../../shared/contract/api/fleet.ts";
 import { statusOf } from "../../shared/findings/status/fleet-status.ts";
 import { runHeadline } from "../../shared/texts/run-headline.ts";
 import { BY_ADA, ShopLab, SOAKING } from "../hub/views/shop-lab.ts";

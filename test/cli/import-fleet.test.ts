@@ -1,14 +1,14 @@
 /** These tests cover the decisions in the import of a fleet that need no other program. */
 import { expect, test } from "vitest";
-import { type Application, newApplication } from "../../cli/import/application.ts";
-import { readClusterList, targetOf } from "../../cli/import/argo/cluster-list.ts";
-import { clusterFolders, foldersInConflict } from "../../cli/import/fleet/cluster-folders.ts";
-import { environmentsOf } from "../../cli/import/fleet/environments.ts";
-import { withSharedNames } from "../../cli/import/fleet/same-applications.ts";
-import { SiteList } from "../../cli/import/fleet/site-list.ts";
-import { SiteValues } from "../../cli/import/fleet/site-values.ts";
-import { commonValues, ownValues } from "../../cli/import/fleet/variants.ts";
-import { sharedRequirements } from "../../cli/import/select.ts";
+import { type Application, newApplication } from "../../cli/features/import/application.ts";
+import { readClusterList, targetOf } from "../../cli/features/import/argo/cluster-list.ts";
+import { clusterFolders, foldersInConflict } from "../../cli/features/import/fleet/cluster-folders.ts";
+import { environmentsOf } from "../../cli/features/import/fleet/environments.ts";
+import { withSharedNames } from "../../cli/features/import/fleet/same-applications.ts";
+import { SiteList } from "../../cli/features/import/fleet/site-list.ts";
+import { SiteValues } from "../../cli/features/import/fleet/site-values.ts";
+import { commonValues, ownValues } from "../../cli/features/import/fleet/variants.ts";
+import { sharedRequirements } from "../../cli/features/import/select.ts";
 import { readSiteList } from "../../cli/join/site-list.ts";
 import type { Json } from "../../shared/kubernetes/kube-object.ts";
 import type { Value } from "../../shared/render/variable-values.ts";

@@ -1,6 +1,6 @@
 /** Each list here is longer than a page of the command, and than one read of the hub. */
 import { expect, onTestFinished, test } from "vitest";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { noJournal } from "../../shared/ports.ts";
 import { auditEntry } from "../contract/store/samples.ts";
 import { ShopLab } from "../hub/views/shop-lab.ts";

@@ -5,7 +5,7 @@ import type { FleetMember } from "../../hub/fleet/site.ts";
 import { findCommits } from "../../hub/views/bundles/find-commits.ts";
 import { limitedHub } from "../../hub/views/limited/limited-hub.ts";
 import { pastOfSite } from "../../hub/views/sites/site-past.ts";
-import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp, shortenDigest } from "../../shared/contract/documents/schema-types.ts";
 import type { VersionRef } from "../../shared/source/source.ts";
 import { DAY, HOUR, OnCallLab } from "../hub/views/on-call-lab.ts";
 import { operator } from "./daily-fleet.ts";

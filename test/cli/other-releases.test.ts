@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { getRequestListener } from "@hono/node-server";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { OLDEST_SKERRY, VERSION_HEADER } from "../../shared/api/releases.ts";
+import { OLDEST_SKERRY, VERSION_HEADER } from "../../shared/contract/api/releases.ts";
 import { VERSION } from "../../shared/version.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
 import { exportFleet } from "../../hub/views/fleet/fleet-export.ts";
-import type { FleetExport } from "../../shared/api/fleet-export.ts";
+import type { FleetExport } from "../../shared/contract/api/fleet-export.ts";
 import { HubLab } from "../hub/engine/hub-lab.ts";
 import { siteOf, snapshotOf } from "../hub/views/sample.ts";
 import { ShopLab, SOAKING } from "../hub/views/shop-lab.ts";

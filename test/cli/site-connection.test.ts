@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { fleetMetrics } from "../../hub/metrics/fleet-metrics.ts";
+import { fleetMetrics } from "../../hub/features/metrics/fleet-metrics.ts";
 import { dailyFleet } from "./daily-fleet.ts";
 
 async function openFleet() {

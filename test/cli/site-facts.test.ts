@@ -1,9 +1,9 @@
 import { parse } from "csv-parse/sync";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { problemsOf } from "../../hub/alerts/problems.ts";
-import { fleetMetrics } from "../../hub/metrics/fleet-metrics.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { SiteFacts } from "../../shared/messages/facts.ts";
+import { problemsOf } from "../../hub/features/alerts/problems.ts";
+import { fleetMetrics } from "../../hub/features/metrics/fleet-metrics.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { SiteFacts } from "../../shared/contract/messages/facts.ts";
 import { byKind } from "../hub/alerts/by-kind.ts";
 import { nodeOf } from "../support/facts.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";

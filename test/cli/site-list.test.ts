@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
-import { siteList } from "../../shared/api/site.ts";
-import type { ReportItem } from "../../shared/messages/report.ts";
+import { siteList } from "../../shared/contract/api/site.ts";
+import type { ReportItem } from "../../shared/contract/messages/report.ts";
 import { ScriptedHub } from "../hub/http/hub.ts";
 import { serveApi } from "../hub/http/serve.ts";
 import { digestOf } from "../hub/rollout/samples.ts";

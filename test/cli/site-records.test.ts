@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { bundleList } from "../../hub/views/bundles/bundle-details.ts";
+import { withDescription } from "../../shared/contract/documents/site-details.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { withDescription } from "../../shared/documents/site-details.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { rollout, siteKey } from "../hub/engine/hub-lab.ts";
 import { line, signedFiles, signedSite } from "../support/fleet.ts";

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { limitedHub } from "../../hub/views/limited/limited-hub.ts";
 import { UNKNOWN_ORIGIN } from "../../shared/audit/entry.ts";
+import type { OperationRequest, OperationResult } from "../../shared/contract/messages/site-operation.ts";
 import type { Grant } from "../../shared/grants/grant.ts";
-import type { OperationRequest, OperationResult } from "../../shared/messages/site-operation.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 
 const TILL = { bundle: "pos", kind: "Deployment", namespace: "shop", name: "till" };

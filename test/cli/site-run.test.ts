@@ -2,9 +2,9 @@ import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { followAction } from "../../cli/commands/site/follow-action.ts";
 import { limitedHub } from "../../hub/views/limited/limited-hub.ts";
 import { UNKNOWN_ORIGIN } from "../../shared/audit/entry.ts";
+import type { ActionRequest, OperationResult } from "../../shared/contract/messages/site-operation.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Grant } from "../../shared/grants/grant.ts";
-import type { ActionRequest, OperationResult } from "../../shared/messages/site-operation.ts";
 import { NO_PAPER, RUNNING, runAnswer } from "../support/action-run.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 

@@ -1,5 +1,5 @@
-import { HubCounters } from "../../hub/metrics/counters.ts";
-import { hubMetrics } from "../../hub/metrics/hub-metrics.ts";
+import { HubCounters } from "../../hub/features/metrics/counters.ts";
+import { hubMetrics } from "../../hub/features/metrics/hub-metrics.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "../hub/views/sample.ts";
 

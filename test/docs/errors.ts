@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
 import { problemResponse } from "../../hub/http/problem-response.ts";
-import { PROBLEMS } from "../../shared/api/verb.ts";
+import { PROBLEMS } from "../../shared/contract/api/verb.ts";
 import { FAILURE_CODES, REFUSAL_CODES } from "../../shared/errors.ts";
 import { markdown, readTexts, table } from "./reference.ts";
 

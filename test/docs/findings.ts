@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { CAUSE_LABELS, labelsOf } from "../../hub/metrics/cause-labels.ts";
+import { CAUSE_LABELS, labelsOf } from "../../hub/features/metrics/cause-labels.ts";
 import type { Finding } from "../../shared/findings/causes.ts";
 import { FLEET_ROWS, SITE_ROWS } from "../../shared/findings/causes.ts";
 import { groupOf } from "../../shared/findings/state-groups.ts";

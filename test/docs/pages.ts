@@ -4,11 +4,11 @@ import { rootDraft } from "../../cli/sign/write-root.ts";
 import { siteDraft } from "../../cli/sign/write-site-records.ts";
 import { config as hubConfig } from "../../hub/config.ts";
 import { agentConfig } from "../../shared/config/agent-config.ts";
-import { bundleManifest, maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
-import { rolloutFile, withRolloutDefaults } from "../../shared/documents/rollout.ts";
-import { rootDocument } from "../../shared/documents/root.ts";
-import * as types from "../../shared/documents/schema-types.ts";
-import { siteRecord } from "../../shared/documents/site-record.ts";
+import { bundleManifest, maxHoldMs } from "../../shared/contract/documents/bundle-manifest.ts";
+import { rolloutFile, withRolloutDefaults } from "../../shared/contract/documents/rollout.ts";
+import { rootDocument } from "../../shared/contract/documents/root.ts";
+import * as types from "../../shared/contract/documents/schema-types.ts";
+import { siteRecord } from "../../shared/contract/documents/site-record.ts";
 import { webAddress } from "../../shared/http/credential-files.ts";
 import type { NamedType, Schema } from "./schema-keys.ts";
 

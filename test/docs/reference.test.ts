@@ -8,7 +8,7 @@ import { readBundleSource } from "../../cli/build/bundle-source.ts";
 import { writeRoot } from "../../cli/sign/write-root.ts";
 import { draftRecords } from "../../cli/sign/write-site-records.ts";
 import { readConfig as readHubConfig } from "../../hub/config.ts";
-import { PROBLEMS } from "../../shared/api/verb.ts";
+import { PROBLEMS } from "../../shared/contract/api/verb.ts";
 import { generateAgeIdentity } from "../../shared/crypto/age-key.ts";
 import { ERROR_CODES, formatError } from "../../shared/errors.ts";
 import { noJournal } from "../../shared/ports.ts";

@@ -1,4 +1,4 @@
-import { OLDEST_SKERRY, VERSION_HEADER } from "../../shared/api/releases.ts";
+import { OLDEST_SKERRY, VERSION_HEADER } from "../../shared/contract/api/releases.ts";
 import { OLDEST_AGENT } from "../../shared/features.ts";
 import { markdown, table } from "./reference.ts";
 

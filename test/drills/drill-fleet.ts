@@ -1,6 +1,6 @@
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { withSecrets } from "../../shared/contract/documents/site-secrets.ts";
 import { sealValue } from "../../shared/crypto/sealed-value.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { withSecrets } from "../../shared/documents/site-secrets.ts";
 import type { Undo } from "../lab/demo/undo.ts";
 import { boxOf, configMap, filesOfBundle, rootDocument, signedBundle } from "../support/fleet.ts";
 import { type DrillSite, drillSite, isWorking } from "./drill-site.ts";

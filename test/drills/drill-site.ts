@@ -1,4 +1,4 @@
-import type { Labels } from "../../shared/documents/schema-types.ts";
+import type { Labels } from "../../shared/contract/documents/schema-types.ts";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { kindNamed } from "../lab/kube/catalog.ts";
 import { type LabCluster, startLabCluster } from "../lab/kube/cluster.ts";

@@ -1,4 +1,4 @@
-import type { RunView } from "../../shared/api/fleet.ts";
+import type { RunView } from "../../shared/contract/api/fleet.ts";
 import type { Result } from "./drills.ts";
 import { type Fleet, TICK_SECONDS } from "./fleet.ts";
 import type { SiteAgent } from "./site-agent.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { RolloutList } from "../../shared/api/fleet.ts";
+import type { RolloutList } from "../../shared/contract/api/fleet.ts";
 import { asAdvised } from "../cli/apply/team.ts";
 import { serveComments } from "../cli/release/comment-server.ts";
 import { type JobFleet, type JobResult, RUNNERS } from "../cli/release/pipeline-runner.ts";

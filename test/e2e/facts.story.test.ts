@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import type { SiteDetails } from "../../shared/api/site.ts";
+import type { SiteDetails } from "../../shared/contract/api/site.ts";
 import { detailOf } from "../../shared/findings/causes.ts";
 import { selfSigned } from "../../shared/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";

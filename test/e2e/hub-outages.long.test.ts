@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
-import type { FleetView } from "../../shared/api/fleet.ts";
+import type { FleetView } from "../../shared/contract/api/fleet.ts";
 import { type SimulatedFleet, simulatedFleet } from "../lab/demo/simulated-fleet.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { seeded } from "../support/clock.ts";

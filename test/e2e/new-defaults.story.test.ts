@@ -5,9 +5,9 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { canonicalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import { greeting, replicas, rolloutYaml, SOURCE, SOURCE_YAML, TILL, teamOf } from "../cli/apply/team.ts";
 import { ROOT_YAML, TILL_YAML } from "../cli/fleet-fixture.ts";
 import { ADA, addSites, BOB, ONE_SIGNER, type ReleaseFleet, releaseFleet } from "../cli/release/release-fleet.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseDocument } from "yaml";
-import type { RolloutList } from "../../shared/api/fleet.ts";
+import type { RolloutList } from "../../shared/contract/api/fleet.ts";
 import { asAdvised } from "../cli/apply/team.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { Undo } from "../lab/demo/undo.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import type { FleetView } from "../../shared/api/fleet.ts";
+import type { FleetView } from "../../shared/contract/api/fleet.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { eventually, FleetStory } from "../lab/released/fleet-story.ts";
 import { OPENED_AT, openStoredFleet, PREVIOUS_RELEASE } from "../lab/released/stored-fleet.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import type { Status } from "../../agent/status/status.ts";
-import type { FleetView } from "../../shared/api/fleet.ts";
+import type { FleetView } from "../../shared/contract/api/fleet.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { labClusters } from "../lab/demo/clusters.ts";
 import { type Program, startProgram } from "../lab/demo/program.ts";

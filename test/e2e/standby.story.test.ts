@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { afterEach, expect, test } from "vitest";
-import type { FleetView } from "../../shared/api/fleet.ts";
+import type { FleetView } from "../../shared/contract/api/fleet.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { selfSigned } from "../../shared/tls/certificate.ts";

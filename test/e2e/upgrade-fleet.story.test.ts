@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, expect, test } from "vitest";
-import type { EventList } from "../../shared/api/fleet.ts";
+import type { EventList } from "../../shared/contract/api/fleet.ts";
 import { deploymentNameOf } from "../../shared/kubernetes/agent-deployment.ts";
 import { objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { VERSION } from "../../shared/version.ts";

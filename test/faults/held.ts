@@ -1,4 +1,4 @@
-import { holdFiles, releaseHold, writeHoldRequest } from "../../agent/hold/hold-files.ts";
+import { holdFiles, releaseHold, writeHoldRequest } from "../../agent/features/hold/hold-files.ts";
 import type { SoloSite } from "../bench/solo-site.ts";
 import { ask } from "../lab/demo/cluster.ts";
 import { installed, isReported, untilSettled, V1, V2 } from "./agent.ts";

@@ -1,12 +1,12 @@
 import type { Link } from "../../agent/hub-link/link.ts";
 import { type MqttOptions, mqttLink } from "../../agent/hub-link/mqtt.ts";
+import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
+import type { Diff } from "../../shared/contract/messages/diff.ts";
+import type { SiteEvent } from "../../shared/contract/messages/event.ts";
 import { connectPassword } from "../../shared/crypto/connect-password.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { Diff } from "../../shared/messages/diff.ts";
-import type { SiteEvent } from "../../shared/messages/event.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { hashDiff } from "../../shared/verify/diff.ts";

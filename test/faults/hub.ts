@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Diff } from "../../shared/messages/diff.ts";
+import type { Diff } from "../../shared/contract/messages/diff.ts";
 import { freePort } from "../support/free-port.ts";
 import { HubSite } from "./hub-site.ts";
 import { read, runsOf, SITES, stageHubs } from "./hub-stage.ts";

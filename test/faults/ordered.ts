@@ -1,6 +1,6 @@
 import { connect } from "../../agent/kube/connect.ts";
 import type { BundleState } from "../../agent/store/store.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { held } from "./agent.ts";

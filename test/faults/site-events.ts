@@ -1,5 +1,5 @@
+import type { EventKind } from "../../shared/contract/messages/event.ts";
 import { formatRef, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
-import type { EventKind } from "../../shared/messages/event.ts";
 import type { SoloSite } from "../bench/solo-site.ts";
 
 export interface SiteEvents {

@@ -1,6 +1,6 @@
 import { renameSync } from "node:fs";
 import { join } from "node:path";
-import { adoptRequestDir, readAnswer, readRequest, writeRequest } from "../../agent/adopt/request-files.ts";
+import { adoptRequestDir, readAnswer, readRequest, writeRequest } from "../../agent/features/adopt/request-files.ts";
 import { installed, isReported, untilSettled, V1, V2 } from "./agent.ts";
 import { agentStory } from "./agent-story.ts";
 import { untilTrue } from "./scenario.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Run } from "../../hub/rollout/model/run.ts";
-import type { SiteEvent } from "../../shared/messages/event.ts";
+import type { SiteEvent } from "../../shared/contract/messages/event.ts";
 import { selfSigned } from "../../shared/tls/certificate.ts";
 import { cable } from "../contract/bus/cable.ts";
 import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";

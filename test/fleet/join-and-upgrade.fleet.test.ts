@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { EventList, FleetView } from "../../shared/api/fleet.ts";
+import type { EventList, FleetView } from "../../shared/contract/api/fleet.ts";
 import { AGENT_DELEGATION, rollOutAgent } from "../lab/demo/agent-version.ts";
 import { labClusters } from "../lab/demo/clusters.ts";
 import { DELEGATION } from "../lab/demo/fleet.ts";

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rbacFor } from "../../agent/rights/rbac-rules.ts";
-import type { BundleView } from "../../shared/api/fleet.ts";
+import type { BundleView } from "../../shared/contract/api/fleet.ts";
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { VERSION } from "../../shared/version.ts";
 import { readYamlDocuments } from "../../shared/yaml/yaml-documents.ts";

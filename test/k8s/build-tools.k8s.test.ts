@@ -7,7 +7,7 @@ import { parse } from "yaml";
 import { setDefaultNamespace } from "../../cli/build/content/default-namespace.ts";
 import { builtInApis } from "../../cli/build/content/helm-capabilities.ts";
 import type { ObjectFile } from "../../cli/build/content/manifests.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { type FleetFixture, fleetFixture } from "../cli/fleet-fixture.ts";
 import { DIGEST, IMAGE } from "../shared/render/sample.ts";

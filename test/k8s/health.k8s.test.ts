@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../agent/kube/connect.ts";
 import type { Kube } from "../../agent/kube/kube.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import { formatRef, type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { compileHealthRules } from "../../shared/render/health-rules.ts";
 import { DEFINITION, IS_OPEN, TILL, TILL_PATH, till } from "../agent/observe/custom-kind.ts";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { connect } from "../../agent/kube/connect.ts";
 import { readStagedBundle } from "../../cli/build/staged-bundle.ts";
-import { siteObjects } from "../../cli/policies/site-objects.ts";
+import { siteObjects } from "../../cli/features/policies/site-objects.ts";
 import { BUNDLE_YAML, fleetFixture, ROOT_YAML, TILL_YAML } from "../cli/fleet-fixture.ts";
 import { findBinaries } from "./binaries.ts";
 import { sitesOfThisRun } from "./sites.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rbacFor } from "../../agent/rights/rbac-rules.ts";
-import { AGENT_NAMESPACE, type Delegation } from "../../shared/documents/root.ts";
+import { AGENT_NAMESPACE, type Delegation } from "../../shared/contract/documents/root.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import type { Undo } from "../lab/demo/undo.ts";

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { type DryRunInput, dryRunBundle } from "../../agent/dry-run/dry-run-bundle.ts";
+import { type DryRunInput, dryRunBundle } from "../../agent/features/dry-run/dry-run-bundle.ts";
 import { connect } from "../../agent/kube/connect.ts";
 import { groupKindOf, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { deployment, siteOn } from "../agent/reconcile/lab-site.ts";

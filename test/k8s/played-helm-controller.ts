@@ -1,6 +1,6 @@
 /** Plays the Helm controller of k3s, without Helm. test/contract/k3s holds it to the real one. */
 import { hash } from "node:crypto";
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
+import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
 import { UNMANAGED } from "../../shared/kubernetes/helm-releases.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { buildDiff } from "../../agent/dry-run/diff.ts";
-import { type DryRunInput, type DryRunResult, dryRunBundle } from "../../agent/dry-run/dry-run-bundle.ts";
+import { buildDiff } from "../../agent/features/dry-run/diff.ts";
+import { type DryRunInput, type DryRunResult, dryRunBundle } from "../../agent/features/dry-run/dry-run-bundle.ts";
 import { connect } from "../../agent/kube/connect.ts";
 import type { Kube } from "../../agent/kube/kube.ts";
 import { FIELD_MANAGER, type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";

@@ -1,6 +1,6 @@
 import type { RunCommand } from "../../hub/people/commands.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import { secretsOf, withSecrets } from "../../shared/documents/site-secrets.ts";
+import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
+import { secretsOf, withSecrets } from "../../shared/contract/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { FleetVerb, SiteVerb } from "../../shared/run-verbs.ts";
 import { NOW } from "../support/fleet.ts";

@@ -17,7 +17,7 @@ import type * as successionOf from "../../hub/rollout/requests/succession.ts";
 import type * as verbOf from "../../hub/rollout/requests/verb-rules.ts";
 import type * as findingsOf from "../../hub/views/findings/site-findings.ts";
 import type * as fleetViewOf from "../../hub/views/fleet/fleet-view.ts";
-import type * as suspensionOf from "../../shared/messages/suspension.ts";
+import type * as suspensionOf from "../../shared/contract/messages/suspension.ts";
 import type * as orderOf from "../../shared/version-order.ts";
 import type { PROPERTIES } from "./oracle/properties.ts";
 
@@ -57,7 +57,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     promise: 4,
     sequence: "half way, pause: suspend canary, revert",
     functions: replacing<typeof suspensionOf.suspensionsOf>(
-      "shared/messages/suspension.ts suspensionsOf",
+      "shared/contract/messages/suspension.ts suspensionsOf",
       () => () => [],
     ),
   },

@@ -5,7 +5,7 @@ import type { Functions } from "./replace-functions.ts";
  * bugs are planted in the others.
  */
 export const REPLACEABLE: Functions = {
-  "agent/hold/maintenance-hold.ts": ["remainingMs"],
+  "agent/features/hold/maintenance-hold.ts": ["remainingMs"],
   "agent/hub-link/report.ts": ["withProblem"],
   "agent/target/bundle-state.ts": ["giveUp"],
   "agent/target/start-checks.ts": ["firstBlocker"],
@@ -37,7 +37,7 @@ export const REPLACEABLE: Functions = {
   "hub/views/dependencies/dependency-states.ts": ["dependencyStates"],
   "hub/views/findings/detector.ts": ["fleetContext"],
   "shared/crypto/signed-message.ts": ["encodeFrame", "openFrame", "openFrameInBackground", "parseWireKey"],
-  "shared/messages/report.ts": ["isReportOf"],
+  "shared/contract/messages/report.ts": ["isReportOf"],
   "shared/user-roles.ts": ["isPermitted"],
   "shared/verify/assignment.ts": ["verifyAssignment"],
 };

@@ -1,6 +1,6 @@
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { formatTimestamp, type VersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { formatTimestamp, type VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { Random } from "./random.ts";
 

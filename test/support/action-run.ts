@@ -1,4 +1,4 @@
-import type { ActionRun } from "../../shared/messages/action-run.ts";
+import type { ActionRun } from "../../shared/contract/messages/action-run.ts";
 
 export const RUNNING: Partial<ActionRun> = { state: "running", exitCode: null, message: "is running", lines: [] };
 export const NO_PAPER: Partial<ActionRun> = {

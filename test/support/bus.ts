@@ -4,8 +4,8 @@ import { type Connection, type ConnectionEvents, keepConnected } from "../../age
 import type { Bus, BusEvents } from "../../hub/broker/bus.ts";
 import { keyedQueue } from "../../hub/broker/keyed-queue.ts";
 import { publishViolation } from "../../hub/broker/topic-rules.ts";
+import { PACKET_MAX_BYTES, topicOf } from "../../shared/contract/messages/protocol.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
-import { PACKET_MAX_BYTES, topicOf } from "../../shared/messages/protocol.ts";
 import type { Clock, Random } from "../../shared/ports.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { NodeFacts } from "../../shared/messages/facts.ts";
+import type { NodeFacts } from "../../shared/contract/messages/facts.ts";
 
 /** A ready node of k3s. */
 export function nodeOf(name: string, more: Partial<NodeFacts> = {}): NodeFacts {

@@ -1,18 +1,18 @@
 import { signSsh } from "../../cli/sign/sign-ssh.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { BUNDLE_NAMESPACE } from "../../shared/contract/documents/bundle-manifest.ts";
+import { canonicalJson, stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import { type FleetHead, HEAD_NAMESPACE } from "../../shared/contract/documents/fleet-head.ts";
+import {
+  ROLLOUT_AUTHORIZATION_NAMESPACE,
+  type RolloutAuthorization,
+} from "../../shared/contract/documents/rollout-authorization.ts";
+import { ROOT_NAMESPACE, type RootDocument } from "../../shared/contract/documents/root.ts";
+import { SITE_NAMESPACE, type SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { type AgeIdentity, ageIdentityFrom } from "../../shared/crypto/age-key.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey, type PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
-import { canonicalJson, stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { type FleetHead, HEAD_NAMESPACE } from "../../shared/documents/fleet-head.ts";
-import {
-  ROLLOUT_AUTHORIZATION_NAMESPACE,
-  type RolloutAuthorization,
-} from "../../shared/documents/rollout-authorization.ts";
-import { ROOT_NAMESPACE, type RootDocument } from "../../shared/documents/root.ts";
-import { SITE_NAMESPACE, type SiteRecord } from "../../shared/documents/site-record.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { type VerifiedFile, verifyStoredFile } from "../../shared/verify/bundle-file.ts";

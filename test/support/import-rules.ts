@@ -90,7 +90,29 @@ const IMPURE: readonly (readonly [RegExp, string])[] = [
 
 export function breaches(sources: readonly Source[]): Breach[] {
   const graph = new Map(sources.map((source) => [source.path, importsOf(source)]));
-  return [...sources.flatMap((source) => breachesOf(source, graph.get(source.path) ?? [])), ...cycles(graph)];
+  const found = sources.flatMap(({ path, text }) => {
+    const imports = (graph.get(path) ?? []).map(withoutGroup);
+    return breachesOf({ path: withoutGroup(path), text }, imports).map((breach) => ({ ...breach, path }));
+  });
+  return [...found, ...cycles(graph)];
+}
+
+/**
+ * The folders `features` and `contract` only group modules. The rules, and the patterns above, name
+ * a file by its program and its module.
+ */
+function withoutGroup(path: string): string {
+  return path.replace(/^(\w+)\/(?:features|contract)\//, "$1/");
+}
+
+/** Returns the features that each file of the core imports, for the files that import any. */
+export function importedFeatures(sources: readonly Source[]): Record<string, string[]> {
+  const core = sources.filter(({ path }) => !path.includes("/features/"));
+  const entries = core.map((source) => {
+    const features = importsOf(source).flatMap((to) => /^\w+\/features\/([^/]+)\//.exec(to)?.[1] ?? []);
+    return [source.path, [...new Set(features)].toSorted()] as const;
+  });
+  return Object.fromEntries(entries.filter(([, features]) => features.length > 0));
 }
 
 function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[] {
@@ -139,7 +161,13 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
 
 /** Returns the files that a `modules.yaml` lists although no other module imports them. */
 export function unusedPublicFiles(sources: readonly Source[]): string[] {
-  const used = new Set(sources.flatMap((source) => importsOf(source).filter((to) => entersModule(source.path, to))));
+  const used = new Set(
+    sources.flatMap((source) =>
+      importsOf(source)
+        .map(withoutGroup)
+        .filter((to) => entersModule(withoutGroup(source.path), to)),
+    ),
+  );
   return [...PUBLIC_FILES].filter((file) => !used.has(file));
 }
 

@@ -1,5 +1,5 @@
+import { decryptSecrets } from "../../agent/features/secrets/decrypt.ts";
 import { newFingerprinter } from "../../agent/observe/fingerprint.ts";
-import { decryptSecrets } from "../../agent/secrets/decrypt.ts";
 import type { Unseal } from "../../agent/sources/trust.ts";
 import { ageIdentityFrom } from "../../shared/crypto/age-key.ts";
 

@@ -2,8 +2,8 @@
  * How agents of 0.1.0 put values into objects: frozen, to see that they render what the builder
  * writes today. Never changed.
  */
-import { FILE_MAX_BYTES } from "../../shared/documents/bundle-manifest.ts";
-import { jsonPointer } from "../../shared/documents/validate.ts";
+import { FILE_MAX_BYTES } from "../../shared/contract/documents/bundle-manifest.ts";
+import { jsonPointer } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { isJsonObject, type Json, type JsonObject, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { Value } from "../../shared/render/variable-values.ts";

@@ -1,4 +1,4 @@
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";
 import { BEGIN_BASE64, formatReference, referencesIn } from "../../../shared/render/encodings.ts";

@@ -1,6 +1,6 @@
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { asksService, initialDelayMs, lookBackMs } from "../../../shared/documents/health-check.ts";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { asksService, initialDelayMs, lookBackMs } from "../../../shared/contract/documents/health-check.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { shapesRelease } from "../../../shared/kubernetes/helm-releases.ts";
 import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";

@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { HEALTH_CHECKED_KINDS, isCustomKind } from "../../../shared/kubernetes/health-checked-kinds.ts";
 import { groupKindOf } from "../../../shared/kubernetes/kube-object.ts";

@@ -1,5 +1,5 @@
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import {
   type JsonObject,
   type KubeObject,

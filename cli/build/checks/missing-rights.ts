@@ -1,4 +1,4 @@
-import type { Delegation, RootDocument } from "../../../shared/documents/root.ts";
+import type { Delegation, RootDocument } from "../../../shared/contract/documents/root.ts";
 import { AppError } from "../../../shared/errors.ts";
 import type { NeededRights } from "./needed-rights.ts";
 

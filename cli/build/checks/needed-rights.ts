@@ -1,5 +1,5 @@
 /** Describes the delegation that a bundle needs for its objects. */
-import { AGENT_NAMESPACE, type Delegation, requiresTwoSignatures } from "../../../shared/documents/root.ts";
+import { AGENT_NAMESPACE, type Delegation, requiresTwoSignatures } from "../../../shared/contract/documents/root.ts";
 import type { AppError } from "../../../shared/errors.ts";
 import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../../shared/kubernetes/cluster-scoped-kinds.ts";

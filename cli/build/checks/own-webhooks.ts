@@ -1,5 +1,5 @@
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { labelSelector } from "../../../shared/documents/schema-types.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { labelSelector } from "../../../shared/contract/documents/schema-types.ts";
 import { coversRequest, isGuard } from "../../../shared/kubernetes/admission.ts";
 import { podLabelsOf, serversOf } from "../../../shared/kubernetes/called-services.ts";
 import {

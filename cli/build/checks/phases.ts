@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { SINCE } from "../../../shared/features.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";

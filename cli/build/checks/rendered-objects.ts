@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { formatRef, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { pinnedDigest } from "../../../shared/render/images.ts";

@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { parseBundleVersion } from "../../../shared/semver.ts";
 import type { BundleHistory } from "../../git/bundle-history.ts";

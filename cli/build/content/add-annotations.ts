@@ -1,4 +1,4 @@
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { keepMarkOf, PRUNE_ANNOTATION } from "../../../shared/kubernetes/keep-marks.ts";
 import { objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { isRestartable, RESTART_ANNOTATION, restartAnnotationOf } from "../../../shared/render/config-readers.ts";

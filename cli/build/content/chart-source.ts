@@ -1,6 +1,6 @@
 /** This file defines the settings of bundle.yaml that describe charts. */
 import * as z from "zod/mini";
-import { dnsLabel, type LabelSelector, textPattern } from "../../../shared/documents/schema-types.ts";
+import { dnsLabel, type LabelSelector, textPattern } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { copiedFolder, type GitSource, gitFolder, gitSource } from "./git-source.ts";
 

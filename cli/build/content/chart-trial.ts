@@ -2,7 +2,7 @@
  * This file renders a chart again with other values, to learn what the chart does with its
  * variables.
  */
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { formatRef, isSecret, type Json, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { Values } from "./helm-values.ts";

@@ -1,4 +1,4 @@
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../../shared/kubernetes/cluster-scoped-kinds.ts";
 import {

@@ -6,7 +6,7 @@
 import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, posix, relative, sep } from "node:path";
 import { isScalar, parseDocument } from "yaml";
-import { parseJsonPointer } from "../../../shared/documents/validate.ts";
+import { parseJsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { withoutParents } from "./chart-source.ts";
 
 const COPIES = ".files-above";

@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import validRange from "semver/ranges/valid.js";
 import * as z from "zod/mini";
-import { textPattern } from "../../../shared/documents/schema-types.ts";
+import { textPattern } from "../../../shared/contract/documents/schema-types.ts";
 
 /** This folder is relative to bundle.yaml. It has the files that were copied from repositories. */
 export const LOCKED_GIT = "locked-git";

@@ -1,5 +1,5 @@
 /** A chart that reads the current time may render different text in each minute of a build. */
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { differences } from "../../../shared/kubernetes/json-differences.ts";
 import { variablesIn } from "../../../shared/render/secret-variables.ts";

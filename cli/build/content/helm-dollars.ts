@@ -1,5 +1,5 @@
 /** For Helm, `$${` is plain text, whereas in a bundle it stands for `${`. */
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { parseReference } from "../../../shared/render/encodings.ts";
 import { variableHint } from "../variable-hint.ts";

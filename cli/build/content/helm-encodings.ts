@@ -6,7 +6,7 @@
  * `${NAME | encoding}` in place of the probe.
  */
 import { isUtf8 } from "node:buffer";
-import { type VariableDeclaration, valueProblem } from "../../../shared/documents/variable.ts";
+import { type VariableDeclaration, valueProblem } from "../../../shared/contract/documents/variable.ts";
 import { differences } from "../../../shared/kubernetes/json-differences.ts";
 import { isSecret, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import {

@@ -1,4 +1,4 @@
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { formatRef, groupKindOf, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { Hook, ObjectFile } from "./manifests.ts";

@@ -1,5 +1,5 @@
 /** A site runs a bundle's Jobs for each version, and a build renders each as an installation. */
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { isJob, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { type Harm, subjectOf } from "../harms.ts";
 import type { ObjectFile } from "./manifests.ts";

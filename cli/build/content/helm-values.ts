@@ -1,4 +1,4 @@
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { isJsonObject, type Json } from "../../../shared/kubernetes/kube-object.ts";
 import { encode, expandText, formatReference, parseReference } from "../../../shared/render/encodings.ts";

@@ -1,5 +1,5 @@
-import { jsonPointer } from "../../../shared/documents/validate.ts";
-import { type VariableDeclaration, valueProblem } from "../../../shared/documents/variable.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
+import { type VariableDeclaration, valueProblem } from "../../../shared/contract/documents/variable.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type Difference, differences } from "../../../shared/kubernetes/json-differences.ts";
 import { formatRef, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";

@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join, posix } from "node:path";
-import type { VariableDeclaration } from "../../../shared/documents/variable.ts";
+import type { VariableDeclaration } from "../../../shared/contract/documents/variable.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { formatRef, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";

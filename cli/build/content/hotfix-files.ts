@@ -5,7 +5,7 @@
 
 import { posix } from "node:path";
 import { parseDocument } from "yaml";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { isHigherVersion } from "../../../shared/semver.ts";
 import { readHistory } from "../../git/bundle-history.ts";
 import { type BundleFolder, openRepository, readCommittedText, treeAt } from "../../git/repository.ts";

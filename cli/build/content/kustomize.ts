@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { isJsonObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";

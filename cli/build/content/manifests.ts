@@ -1,6 +1,6 @@
+import { FILE_MAX_BYTES } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { FILE_MAX_BYTES } from "../../../shared/documents/bundle-manifest.ts";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import {
   formatRef,

@@ -1,4 +1,4 @@
-import { canonicalJson, equalJson } from "../../../shared/documents/canonical-json.ts";
+import { canonicalJson, equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { isCustomKind } from "../../../shared/kubernetes/health-checked-kinds.ts";
 import {
   isJsonObject,

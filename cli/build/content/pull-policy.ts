@@ -2,8 +2,8 @@
  * With the pull policy `Always`, a node asks the registry at every start of a Pod, so the Pod stays
  * down after a reboot without a network. An image with a digest cannot change, and gains nothing.
  */
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { canonicalJson, equalJson } from "../../../shared/documents/canonical-json.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { canonicalJson, equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import {
   formatRef,
   isJsonObject,

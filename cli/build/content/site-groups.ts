@@ -1,4 +1,4 @@
-import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
+import type { LabelSelector } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { selectorsOverlap } from "../../../shared/render/selector-overlap.ts";
 

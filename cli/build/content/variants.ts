@@ -1,6 +1,6 @@
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
-import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import type { LabelSelector } from "../../../shared/contract/documents/schema-types.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { differences } from "../../../shared/kubernetes/json-differences.ts";
 import { formatRef, type Json, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { Overlay } from "../../../shared/render/overlays.ts";

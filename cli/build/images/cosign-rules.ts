@@ -1,6 +1,6 @@
 /** The setting `cosign` in bundle.yaml says who must have signed which images. */
 import * as z from "zod/mini";
-import { textPattern } from "../../../shared/documents/schema-types.ts";
+import { textPattern } from "../../../shared/contract/documents/schema-types.ts";
 import { splitImage } from "./image-name.ts";
 
 const text = z.optional(z.string().check(z.minLength(1)));

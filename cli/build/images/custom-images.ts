@@ -1,4 +1,4 @@
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { isCustomKind } from "../../../shared/kubernetes/health-checked-kinds.ts";
 import { groupKindOf, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";

@@ -1,7 +1,7 @@
 import * as z from "zod/mini";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
-import { imageDigest, textPattern } from "../../../shared/documents/schema-types.ts";
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { imageDigest, textPattern } from "../../../shared/contract/documents/schema-types.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { LAYER_LIST, type RecordedSizes } from "../../../shared/images/image-sizes.ts";
 import { isJsonObject, type Json, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";

@@ -1,5 +1,5 @@
-import type { Delegation } from "../../../shared/documents/root.ts";
-import { parseJsonPointer } from "../../../shared/documents/validate.ts";
+import type { Delegation } from "../../../shared/contract/documents/root.ts";
+import { parseJsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { valueAt } from "../../../shared/kubernetes/json-differences.ts";
 import { formatRef, groupKindOf, refOf } from "../../../shared/kubernetes/kube-object.ts";

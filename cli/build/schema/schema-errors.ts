@@ -1,6 +1,6 @@
 import type { ErrorObject } from "ajv";
 import { closestMatch } from "../../../shared/closest-match.ts";
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { isJsonObject, type Json } from "../../../shared/kubernetes/kube-object.ts";
 import { TEXT_RULES } from "./formats.ts";
 

@@ -1,4 +1,4 @@
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import type { AppError } from "../../../shared/errors.ts";
 import { objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { describeGuard, formatReference, type Guard, parseReference } from "../../../shared/render/encodings.ts";

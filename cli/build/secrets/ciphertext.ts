@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { MANIFEST_MAX_BYTES } from "../../../shared/files/file-size.ts";
 import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";

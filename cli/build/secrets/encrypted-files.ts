@@ -1,6 +1,6 @@
 import picomatch from "picomatch/posix.js";
+import { FILE_MAX_BYTES } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { FILE_MAX_BYTES } from "../../../shared/documents/bundle-manifest.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { isJsonObject, type JsonObject, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { readSopsSecret } from "../../../shared/kubernetes/sops-secret.ts";

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { SINCE } from "../../../shared/features.ts";
 import { isJsonObject, type JsonObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";

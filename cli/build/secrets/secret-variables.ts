@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { isSecret, type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { variablesIn } from "../../../shared/render/secret-variables.ts";
 import type { ObjectFile } from "../content/manifests.ts";

@@ -1,9 +1,9 @@
 import { Command, Option } from "commander";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { parseSelector } from "../../../shared/documents/parse-selector.ts";
-import type { Delegation, RootDocument } from "../../../shared/documents/root.ts";
-import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { parseSelector } from "../../../shared/contract/documents/parse-selector.ts";
+import type { Delegation, RootDocument } from "../../../shared/contract/documents/root.ts";
+import { matchesAnyPattern } from "../../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
@@ -22,6 +22,7 @@ import {
 import { printCommit } from "../../checkout/print-commit.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
+import { withCurrentValues } from "../../features/secrets/seal-records.ts";
 import { readFleetList } from "../../join/join-files.ts";
 import type { ListedSite } from "../../join/site-list.ts";
 import { withSiteValues } from "../../join/value-cells.ts";
@@ -36,7 +37,6 @@ import {
 import { describeLabelChange } from "../../records/relabel.ts";
 import { requireAcceptedValues } from "../../release/checks/refused-values.ts";
 import { openBundle } from "../../release/plan-release.ts";
-import { withCurrentValues } from "../../secrets/seal-records.ts";
 import { readRootChain } from "../../sign/root-chain.ts";
 import { readText } from "../../sign/signed-files.ts";
 import { withCommitOptions } from "../release.ts";

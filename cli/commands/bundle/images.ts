@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { Command } from "commander";
 import { AppError } from "../../../shared/errors.ts";
 import type { CliContext } from "../../context.ts";
+import { formatBytes } from "../../features/images/image-mirror.ts";
+import { unusedImageFiles } from "../../features/images/prune-images.ts";
+import { type MirrorOptions, withImageMirror } from "../../features/images/version-images.ts";
 import type { HubClient } from "../../hub-client.ts";
-import { formatBytes } from "../../images/image-mirror.ts";
-import { unusedImageFiles } from "../../images/prune-images.ts";
-import { type MirrorOptions, withImageMirror } from "../../images/version-images.ts";
 import { neededSteps } from "../../inspect/upgrade-steps.ts";
 import { withHubAddress } from "../options.ts";
 

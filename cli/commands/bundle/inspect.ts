@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { bundleDetails } from "../../../shared/api/bundle.ts";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
-import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
+import { bundleDetails } from "../../../shared/contract/api/bundle.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { compareVersionOrder, type VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
 import { isSizeKey } from "../../../shared/images/image-sizes.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { plainJson } from "../../../shared/plain-text.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { type Command, Option } from "commander";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
-import type { Labels } from "../../../shared/documents/schema-types.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import type { Labels } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, Option } from "commander";
-import type { EventView } from "../../../shared/api/fleet.ts";
-import type { TimelineEntry } from "../../../shared/api/timeline.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { EventView } from "../../../shared/contract/api/fleet.ts";
+import type { TimelineEntry } from "../../../shared/contract/api/timeline.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import { formatLogTime, formatTime, incompleteText } from "../../../shared/texts/time-text.ts";

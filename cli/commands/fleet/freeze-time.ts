@@ -1,4 +1,4 @@
-import { duration, durationMs, formatTimestamp, timestamp } from "../../../shared/documents/schema-types.ts";
+import { duration, durationMs, formatTimestamp, timestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 
 const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d)?(Z|[+-]\d\d:\d\d))?$/;

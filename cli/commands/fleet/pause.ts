@@ -1,6 +1,6 @@
 import { Command, Option } from "commander";
-import type { FleetView } from "../../../shared/api/fleet.ts";
-import type { FleetVerbAnswer, SiteChange } from "../../../shared/api/verb.ts";
+import type { FleetView } from "../../../shared/contract/api/fleet.ts";
+import type { FleetVerbAnswer, SiteChange } from "../../../shared/contract/api/verb.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import type { FleetVerb } from "../../../shared/run-verbs.ts";
 import { freezesEndedByResume, freezeText, pauseText, unfinishedTexts } from "../../../shared/texts/freeze-text.ts";

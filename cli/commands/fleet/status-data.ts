@@ -6,7 +6,7 @@ import type {
   HealthCounts,
   RolloutView,
   RunView,
-} from "../../../shared/api/fleet.ts";
+} from "../../../shared/contract/api/fleet.ts";
 import { allFindings, type Card, cardOf, cardsOf, detailLines } from "../../../shared/findings/cards.ts";
 import { needsPerson } from "../../../shared/findings/cause.ts";
 import { countStates, fleetHealth } from "../../../shared/findings/site-state.ts";

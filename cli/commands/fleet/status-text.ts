@@ -1,8 +1,8 @@
 /** This file writes `skerry fleet status` for people. */
 
-import type { FindingView } from "../../../shared/api/finding.ts";
-import type { BundleStages, Stage, Statement, StatusEntry, StatusView } from "../../../shared/api/status.ts";
-import type { TimelineEntry } from "../../../shared/api/timeline.ts";
+import type { FindingView } from "../../../shared/contract/api/finding.ts";
+import type { BundleStages, Stage, Statement, StatusEntry, StatusView } from "../../../shared/contract/api/status.ts";
+import type { TimelineEntry } from "../../../shared/contract/api/timeline.ts";
 import { MAX_NAMES } from "../../../shared/findings/cards.ts";
 import type { Severity } from "../../../shared/findings/cause.ts";
 import { orderedEntries, splitOlder } from "../../../shared/findings/status/arrange.ts";

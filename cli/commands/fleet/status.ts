@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import type { FindingView } from "../../../shared/api/finding.ts";
+import type { FindingView } from "../../../shared/contract/api/finding.ts";
 import { joinFindings } from "../../../shared/findings/fleet-findings.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import { waitingMachines } from "../../../shared/texts/waiting-machines.ts";

@@ -1,6 +1,6 @@
 /** This file reads the fleet's timeline, and writes it for people. */
 
-import { type TimelineEntry, type TimelineView, timelineView } from "../../../shared/api/timeline.ts";
+import { type TimelineEntry, type TimelineView, timelineView } from "../../../shared/contract/api/timeline.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { ownValue } from "../../../shared/own-value.ts";

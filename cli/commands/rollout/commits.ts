@@ -1,4 +1,4 @@
-import { commitList } from "../../../shared/api/commits.ts";
+import { commitList } from "../../../shared/contract/api/commits.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import { commitSentence, commitStageText } from "../../../shared/texts/commit-text.ts";

@@ -1,7 +1,7 @@
 import { Command } from "commander";
-import type { EventView } from "../../../shared/api/fleet.ts";
-import { type RolloutDetails, rolloutDetails } from "../../../shared/api/rollout.ts";
-import { positiveInteger } from "../../../shared/documents/schema-types.ts";
+import type { EventView } from "../../../shared/contract/api/fleet.ts";
+import { type RolloutDetails, rolloutDetails } from "../../../shared/contract/api/rollout.ts";
+import { positiveInteger } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import { PHASE, runVersion } from "../../../shared/texts/labels.ts";

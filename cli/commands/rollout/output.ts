@@ -1,8 +1,8 @@
-import type { CrashesView } from "../../../shared/api/crashes.ts";
-import type { RevertView, RolloutView, RunView, WaveView } from "../../../shared/api/fleet.ts";
+import type { CrashesView } from "../../../shared/contract/api/crashes.ts";
+import type { RevertView, RolloutView, RunView, WaveView } from "../../../shared/contract/api/fleet.ts";
+import { describeSuspension } from "../../../shared/contract/messages/suspension.ts";
 import { formatExactDuration } from "../../../shared/format-duration.ts";
 import { listFirst } from "../../../shared/list-first.ts";
-import { describeSuspension } from "../../../shared/messages/suspension.ts";
 import { crashDetails } from "../../../shared/texts/crash-text.ts";
 import { forecastClause, forecastSentence } from "../../../shared/texts/forecast-text.ts";
 import { waveState } from "../../../shared/texts/gate-text.ts";

@@ -1,12 +1,12 @@
 import { statSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { Command } from "commander";
-import { type FleetExport, fleetExport } from "../../../shared/api/fleet-export.ts";
+import { type FleetExport, fleetExport } from "../../../shared/contract/api/fleet-export.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { type Rollout, writtenWaves } from "../../../shared/contract/documents/rollout.ts";
+import { dnsLabel } from "../../../shared/contract/documents/schema-types.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import { type Rollout, writtenWaves } from "../../../shared/documents/rollout.ts";
-import { dnsLabel } from "../../../shared/documents/schema-types.ts";
-import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { formatExactDuration } from "../../../shared/format-duration.ts";
 import { listFirst } from "../../../shared/list-first.ts";

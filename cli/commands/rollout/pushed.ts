@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import type { RolloutList, RolloutView, RunView } from "../../../shared/api/fleet.ts";
+import type { RolloutList, RolloutView, RunView } from "../../../shared/contract/api/fleet.ts";
 import { AppError } from "../../../shared/errors.ts";
 
 /** This file identifies a run by what was pushed to `main`, which is what a pipeline knows. */

@@ -1,6 +1,6 @@
 /** `rollout revert` says first what it would do, and can include other rollouts of the version. */
 
-import type { RunView } from "../../../shared/api/fleet.ts";
+import type { RunView } from "../../../shared/contract/api/fleet.ts";
 import { messageOf } from "../../../shared/errors.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import { command } from "../../../shared/texts/behind-reasons.ts";

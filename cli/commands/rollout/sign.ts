@@ -1,6 +1,6 @@
 import { Command } from "commander";
-import { rolloutFile } from "../../../shared/documents/rollout.ts";
-import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../../shared/documents/rollout-authorization.ts";
+import { rolloutFile } from "../../../shared/contract/documents/rollout.ts";
+import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../../shared/contract/documents/rollout-authorization.ts";
 import type { CliContext } from "../../context.ts";
 import { editorSchema } from "../../sign/editor-schemas.ts";
 import { signingKeys } from "../../sign/local-keys.ts";

@@ -1,4 +1,4 @@
-import type { RunView } from "../../../shared/api/fleet.ts";
+import type { RunView } from "../../../shared/contract/api/fleet.ts";
 import type { CliContext } from "../../context.ts";
 import type { HubClient } from "../../hub-client.ts";
 import { confirm } from "../../output/confirm.ts";

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, Option } from "commander";
-import type { RolloutList, RunView } from "../../../shared/api/fleet.ts";
-import { parseDuration } from "../../../shared/documents/parse-duration.ts";
+import type { RolloutList, RunView } from "../../../shared/contract/api/fleet.ts";
+import { parseDuration } from "../../../shared/contract/documents/parse-duration.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { lacksReason, REASON_WAIT_MS } from "../../../shared/findings/late-reason.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";

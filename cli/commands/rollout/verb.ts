@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import type { VerbAnswer } from "../../../shared/api/verb.ts";
+import type { VerbAnswer } from "../../../shared/contract/api/verb.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";

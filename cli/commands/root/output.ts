@@ -1,4 +1,4 @@
-import { requiresTwoSignatures, type SigningRole } from "../../../shared/documents/root.ts";
+import { requiresTwoSignatures, type SigningRole } from "../../../shared/contract/documents/root.ts";
 import { RIGHTS_EXPLAINED } from "../../init/fleet-setup.ts";
 import type { RootView } from "../../inspect/root-view.ts";
 import { formatTable } from "../../output/table.ts";

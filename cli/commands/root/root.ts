@@ -1,9 +1,14 @@
 import { join } from "node:path";
 import { Command } from "commander";
-import { canonicalJson, parseCanonicalJson } from "../../../shared/documents/canonical-json.ts";
-import { ROOT_MAX_BYTES, ROOT_NAMESPACE, type RootDocument, rootDocument } from "../../../shared/documents/root.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import { validate } from "../../../shared/documents/validate.ts";
+import { canonicalJson, parseCanonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import {
+  ROOT_MAX_BYTES,
+  ROOT_NAMESPACE,
+  type RootDocument,
+  rootDocument,
+} from "../../../shared/contract/documents/root.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";

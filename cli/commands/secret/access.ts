@@ -1,14 +1,14 @@
 import type { Command } from "commander";
+import { boxKeyLine } from "../../../shared/contract/documents/site-record.ts";
 import { type AgeIdentity, generateAgeIdentity, recipientKey } from "../../../shared/crypto/age-key.ts";
-import { boxKeyLine } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
-import { nextDocument, publishValues } from "../../secrets/change-values.ts";
-import { encryptEntry } from "../../secrets/entry-content.ts";
-import { readValuesFile, siteRule } from "../../secrets/read-values-file.ts";
+import { nextDocument, publishValues } from "../../features/secrets/change-values.ts";
+import { encryptEntry } from "../../features/secrets/entry-content.ts";
+import { readValuesFile, siteRule } from "../../features/secrets/read-values-file.ts";
 import {
   keyFileOf,
   ownKeys,
@@ -17,8 +17,8 @@ import {
   readOrCreateKey,
   requireReaderKeys,
   storeKey,
-} from "../../secrets/reader-key.ts";
-import { Sealer } from "../../secrets/sealer.ts";
+} from "../../features/secrets/reader-key.ts";
+import { Sealer } from "../../features/secrets/sealer.ts";
 import {
   describeEntry,
   type Entry,
@@ -28,7 +28,7 @@ import {
   type ValuesFile,
   variableOf,
   withKnownTo,
-} from "../../secrets/values-file.ts";
+} from "../../features/secrets/values-file.ts";
 import { type RootChain, readRootChain } from "../../sign/root-chain.ts";
 import { withCommitOptions } from "../release.ts";
 

@@ -1,16 +1,13 @@
 import type { Command } from "commander";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
 import { AppError, formatError } from "../../../shared/errors.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
-import type { HubOptions } from "../../hub-client.ts";
-import { readSites } from "../../records/change-records.ts";
-import { siteIdInRepository } from "../../records/named-sites.ts";
-import { earlierFiles, earlierRecords, runningEntries } from "../../secrets/earlier-values.ts";
-import { valueAt } from "../../secrets/entry-content.ts";
-import { entriesInRecords, exposureOf, sitesByEntry } from "../../secrets/exposure.ts";
-import { readValuesFile } from "../../secrets/read-values-file.ts";
-import { sealerOf } from "../../secrets/seal-records.ts";
+import { earlierFiles, earlierRecords, runningEntries } from "../../features/secrets/earlier-values.ts";
+import { valueAt } from "../../features/secrets/entry-content.ts";
+import { entriesInRecords, exposureOf, sitesByEntry } from "../../features/secrets/exposure.ts";
+import { readValuesFile } from "../../features/secrets/read-values-file.ts";
+import { sealerOf } from "../../features/secrets/seal-records.ts";
 import {
   describeEntry,
   type Entry,
@@ -19,7 +16,10 @@ import {
   type ValuesFile,
   type Variable,
   variableOf,
-} from "../../secrets/values-file.ts";
+} from "../../features/secrets/values-file.ts";
+import type { HubOptions } from "../../hub-client.ts";
+import { readSites } from "../../records/change-records.ts";
+import { siteIdInRepository } from "../../records/named-sites.ts";
 import type { RootChain } from "../../sign/root-chain.ts";
 import { readSiteRecords } from "../../sign/write-site-records.ts";
 import { withHubOptions } from "../options.ts";

@@ -1,17 +1,14 @@
 import type { Command } from "commander";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
-import { HubClient, type HubOptions } from "../../hub-client.ts";
-import { waitForRecords } from "../../inspect/wait-for-records.ts";
-import { readSignedSites } from "../../records/change-records.ts";
-import { nextDocument, publishValues } from "../../secrets/change-values.ts";
-import { earlierFiles, runningEntries } from "../../secrets/earlier-values.ts";
-import { encryptEntry } from "../../secrets/entry-content.ts";
-import { readValuesFile } from "../../secrets/read-values-file.ts";
-import { changedRecords, sealerOf } from "../../secrets/seal-records.ts";
+import { nextDocument, publishValues } from "../../features/secrets/change-values.ts";
+import { earlierFiles, runningEntries } from "../../features/secrets/earlier-values.ts";
+import { encryptEntry } from "../../features/secrets/entry-content.ts";
+import { readValuesFile } from "../../features/secrets/read-values-file.ts";
+import { changedRecords, sealerOf } from "../../features/secrets/seal-records.ts";
 import {
   describeEntry,
   type Entry,
@@ -21,7 +18,10 @@ import {
   type ValuesFile,
   variableOf,
   withKnownTo,
-} from "../../secrets/values-file.ts";
+} from "../../features/secrets/values-file.ts";
+import { HubClient, type HubOptions } from "../../hub-client.ts";
+import { waitForRecords } from "../../inspect/wait-for-records.ts";
+import { readSignedSites } from "../../records/change-records.ts";
 import { readRootChain } from "../../sign/root-chain.ts";
 import { withHubAddress } from "../options.ts";
 import { withCommitOptions } from "../release.ts";

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { Command, Option } from "commander";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { parseSelector } from "../../../shared/documents/parse-selector.ts";
-import { dnsLabel, formatTimestamp, variableName } from "../../../shared/documents/schema-types.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { parseSelector } from "../../../shared/contract/documents/parse-selector.ts";
+import { dnsLabel, formatTimestamp, variableName } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import { listFirst } from "../../../shared/list-first.ts";
@@ -12,18 +12,15 @@ import { combineErrors, ErrorList } from "../../build/error-list.ts";
 import { type Harm, refuseHarms } from "../../build/harms.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
-import { sitesOfBatches } from "../../join/join-files.ts";
-import { nameSites, readSignedSites, type SignedSite } from "../../records/change-records.ts";
-import { siteIdsInRepository } from "../../records/named-sites.ts";
-import { nextDocument, publishValues } from "../../secrets/change-values.ts";
-import { type OpenEntry, randomValue } from "../../secrets/entry-content.ts";
-import { parseValue, parseValueList, requireUsable } from "../../secrets/read-input.ts";
-import { readValuesFile, siteRule } from "../../secrets/read-values-file.ts";
-import { ownName, readOrCreateKey, requireReaderKeys } from "../../secrets/reader-key.ts";
-import { readScopes } from "../../secrets/scopes.ts";
-import { changedRecords, sealerOf } from "../../secrets/seal-records.ts";
-import { Sealer } from "../../secrets/sealer.ts";
-import { setEntry } from "../../secrets/set-entry.ts";
+import { nextDocument, publishValues } from "../../features/secrets/change-values.ts";
+import { type OpenEntry, randomValue } from "../../features/secrets/entry-content.ts";
+import { parseValue, parseValueList, requireUsable } from "../../features/secrets/read-input.ts";
+import { readValuesFile, siteRule } from "../../features/secrets/read-values-file.ts";
+import { ownName, readOrCreateKey, requireReaderKeys } from "../../features/secrets/reader-key.ts";
+import { readScopes } from "../../features/secrets/scopes.ts";
+import { changedRecords, sealerOf } from "../../features/secrets/seal-records.ts";
+import { Sealer } from "../../features/secrets/sealer.ts";
+import { setEntry } from "../../features/secrets/set-entry.ts";
 import {
   describeEntry,
   type Entry,
@@ -37,10 +34,13 @@ import {
   type ValuesFile,
   type Variable,
   variableOf,
-} from "../../secrets/values-file.ts";
+} from "../../features/secrets/values-file.ts";
+import { readSopsVariables } from "../../features/sops/read-variables.ts";
+import { sitesOfBatches } from "../../join/join-files.ts";
+import { nameSites, readSignedSites, type SignedSite } from "../../records/change-records.ts";
+import { siteIdsInRepository } from "../../records/named-sites.ts";
 import { readRootChain } from "../../sign/root-chain.ts";
 import { readBytes, readText, readTextOrEmpty } from "../../sign/signed-files.ts";
-import { readSopsVariables } from "../../sops/read-variables.ts";
 import { type AcceptOption, acceptOption } from "../accept-option.ts";
 import { withCommitOptions } from "../release.ts";
 

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import type { Command } from "commander";
-import type { JoinList } from "../../../shared/api/joins.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import { secretsOf } from "../../../shared/documents/site-secrets.ts";
+import type { JoinList } from "../../../shared/contract/api/joins.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
+import { secretsOf } from "../../../shared/contract/documents/site-secrets.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
@@ -10,6 +10,7 @@ import { shellLine } from "../../../shared/shell-line.ts";
 import { combineErrors } from "../../build/error-list.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
+import { type JoiningSecrets, joiningSecrets } from "../../features/secrets/joining-sites.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { type AcceptPlan, describeMachine, exitCodeOf, mergePlans, planAccept } from "../../join/accept-plan.ts";
 import { type Candidates, candidateByWords, candidatesOfBatch } from "../../join/candidates.ts";
@@ -27,7 +28,6 @@ import {
 } from "../../records/change-records.ts";
 import { siteIdsInRepository } from "../../records/named-sites.ts";
 import { lackingColumns, requireAcceptedValues } from "../../release/checks/refused-values.ts";
-import { type JoiningSecrets, joiningSecrets } from "../../secrets/joining-sites.ts";
 import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../../sign/group-keys.ts";
 import { type RootChain, readRootChain } from "../../sign/root-chain.ts";
 import { readText } from "../../sign/signed-files.ts";

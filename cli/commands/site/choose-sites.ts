@@ -1,5 +1,5 @@
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { parseSelector } from "../../../shared/documents/parse-selector.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { parseSelector } from "../../../shared/contract/documents/parse-selector.ts";
 import { AppError } from "../../../shared/errors.ts";
 import type { SignedSite } from "../../records/change-records.ts";
 

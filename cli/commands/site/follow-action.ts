@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../../../shared/api/actions.ts";
+import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../../../shared/contract/api/actions.ts";
+import type { ActionRun } from "../../../shared/contract/messages/action-run.ts";
 import { AppError, type ErrorCode } from "../../../shared/errors.ts";
-import type { ActionRun } from "../../../shared/messages/action-run.ts";
 import type { HubClient } from "../../hub-client.ts";
 
 /** The pause can be short, because a site delays each answer while the action is running. */

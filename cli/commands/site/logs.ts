@@ -1,6 +1,6 @@
 import { Command, Option } from "commander";
+import { DEFAULT_LOG_LINES, describeLog, MAX_LOG_LINES } from "../../../shared/contract/messages/site-logs.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { DEFAULT_LOG_LINES, describeLog, MAX_LOG_LINES } from "../../../shared/messages/site-logs.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";

@@ -1,4 +1,4 @@
-import type { JoinList } from "../../../shared/api/joins.ts";
+import type { JoinList } from "../../../shared/contract/api/joins.ts";
 import { parseStatement } from "../../../shared/crypto/join-secret.ts";
 import { joinWords } from "../../../shared/crypto/join-words.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";

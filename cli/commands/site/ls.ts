@@ -1,7 +1,7 @@
 import { Command } from "commander";
-import { SITE_STATES } from "../../../shared/api/finding.ts";
 import { closestMatch } from "../../../shared/closest-match.ts";
-import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
+import { SITE_STATES } from "../../../shared/contract/api/finding.ts";
+import { duration, durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { CAUSE_WORDS, STATE_WORDS } from "../../../shared/findings/site-filter.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";

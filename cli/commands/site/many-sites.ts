@@ -1,6 +1,6 @@
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
+import { positiveDuration } from "../../../shared/contract/messages/site-operation.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { positiveDuration } from "../../../shared/messages/site-operation.ts";
 import type { HubClient } from "../../hub-client.ts";
 import { querySites } from "../../inspect/site-query.ts";
 

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, Option } from "commander";
-import { siteObjectList } from "../../../shared/api/site.ts";
+import { siteObjectList } from "../../../shared/contract/api/site.ts";
+import type { RestartedWorkload } from "../../../shared/contract/messages/site-operation.ts";
 import { AppError, formatError } from "../../../shared/errors.ts";
-import type { RestartedWorkload } from "../../../shared/messages/site-operation.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
@@ -81,7 +81,11 @@ async function restartAt(hub: HubClient, site: string, workload: string, options
         problem === null
           ? { site, result: "ready", words: `${title}, and is ready again` }
           : { site, result: "not-ready", words: `${title}, and has not come back: ${problem}` },
-      (error: unknown) => ({ site, result: "unknown", words: `${title}, and its state is unknown: ${formatError(error)}` }),
+      (error: unknown) => ({
+        site,
+        result: "unknown",
+        words: `${title}, and its state is unknown: ${formatError(error)}`,
+      }),
     );
   }
   return outcome;

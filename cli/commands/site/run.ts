@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { Command, Option } from "commander";
-import type { ActionRunRequest } from "../../../shared/api/actions.ts";
-import { type ActionParameters, PARAMETER_RULE, PARAMETER_VALUE } from "../../../shared/documents/action.ts";
+import type { ActionRunRequest } from "../../../shared/contract/api/actions.ts";
+import { type ActionParameters, PARAMETER_RULE, PARAMETER_VALUE } from "../../../shared/contract/documents/action.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { wantsData } from "../../../shared/output/option.ts";

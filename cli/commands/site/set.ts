@@ -1,11 +1,12 @@
 import { Command } from "commander";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { matchesAnyPattern } from "../../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
 import { type CommitOptions, openSigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
+import { printNextRuns } from "../../features/secrets/change-values.ts";
 import { readDeclaredVariables } from "../../inspect/declared-versions.ts";
 import {
   nameSites,
@@ -18,7 +19,6 @@ import {
 import { siteIdsInRepository } from "../../records/named-sites.ts";
 import { applyValues, describeValueChange, parseValueChange, type ValueChange } from "../../records/set-values.ts";
 import { requireAcceptedValues } from "../../release/checks/refused-values.ts";
-import { printNextRuns } from "../../secrets/change-values.ts";
 import { readRootChain } from "../../sign/root-chain.ts";
 import { withCommitOptions } from "../release.ts";
 import { chooseSites } from "./choose-sites.ts";

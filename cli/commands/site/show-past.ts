@@ -1,5 +1,5 @@
-import { type RanVersion, sitePast } from "../../../shared/api/site-past.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { type RanVersion, sitePast } from "../../../shared/contract/api/site-past.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { causeName } from "../../../shared/findings/compare-sites.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";

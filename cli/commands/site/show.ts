@@ -1,6 +1,6 @@
 import { Command, Option } from "commander";
-import type { Crash } from "../../../shared/api/crashes.ts";
-import type { EventView } from "../../../shared/api/fleet.ts";
+import type { Crash } from "../../../shared/contract/api/crashes.ts";
+import type { EventView } from "../../../shared/contract/api/fleet.ts";
 import {
   type ActionView,
   type SiteChangeView,
@@ -8,7 +8,8 @@ import {
   type SiteObjectList,
   siteDetails,
   siteObjectList,
-} from "../../../shared/api/site.ts";
+} from "../../../shared/contract/api/site.ts";
+import { describeImages } from "../../../shared/contract/messages/report.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { cardOf } from "../../../shared/findings/cards.ts";
 import { needsPerson, type Severity } from "../../../shared/findings/cause.ts";
@@ -17,7 +18,6 @@ import { compareSites, uncomparedText } from "../../../shared/findings/compare-s
 import { shownSeverity, worstFirst } from "../../../shared/findings/site-state.ts";
 import { ownFindings } from "../../../shared/findings/status/entries.ts";
 import { MAX_LISTED_BUNDLES } from "../../../shared/findings/status/unusual-bundles.ts";
-import { describeImages } from "../../../shared/messages/report.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
 import { changeDetails, changeText } from "../../../shared/texts/change-text.ts";

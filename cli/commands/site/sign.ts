@@ -1,13 +1,13 @@
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "commander";
-import { formatTimestamp, positiveInteger, timestamp } from "../../../shared/documents/schema-types.ts";
-import { SITE_NAMESPACE } from "../../../shared/documents/site-record.ts";
+import { formatTimestamp, positiveInteger, timestamp } from "../../../shared/contract/documents/schema-types.ts";
+import { SITE_NAMESPACE } from "../../../shared/contract/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import type { CliContext } from "../../context.ts";
+import { keptSecrets, noteOfMissingValues } from "../../features/secrets/seal-records.ts";
 import { requireAcceptedValues } from "../../release/checks/refused-values.ts";
-import { keptSecrets, noteOfMissingValues } from "../../secrets/seal-records.ts";
 import { checkDrafted } from "../../sign/check-drafts.ts";
 import { editorSchema } from "../../sign/editor-schemas.ts";
 import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../../sign/group-keys.ts";

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import type { RepairBody } from "../../../shared/api/repair.ts";
+import type { RepairBody } from "../../../shared/contract/api/repair.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";

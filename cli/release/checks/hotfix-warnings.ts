@@ -1,4 +1,4 @@
-import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
+import { compareVersionOrder } from "../../../shared/contract/documents/schema-types.ts";
 import type { Difference } from "../../../shared/kubernetes/json-differences.ts";
 import { isHigherVersion } from "../../../shared/semver.ts";
 import { isHotfix, SHARED_FILES } from "../../build/content/hotfix-files.ts";

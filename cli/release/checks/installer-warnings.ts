@@ -1,5 +1,5 @@
 /** These warnings concern objects with which k3s or Flux installs or configures other software. */
-import { asksService } from "../../../shared/documents/health-check.ts";
+import { asksService } from "../../../shared/contract/documents/health-check.ts";
 import { installsRelease, isSuspended, releaseOf, UNMANAGED } from "../../../shared/kubernetes/helm-releases.ts";
 import { keepMarkOf } from "../../../shared/kubernetes/keep-marks.ts";
 import {

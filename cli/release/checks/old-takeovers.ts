@@ -1,5 +1,5 @@
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { matchesAnyPattern } from "../../../shared/contract/documents/schema-types.ts";
 import { SAFE_TAKEOVER } from "../../../shared/features.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { isAtLeast } from "../../../shared/semver.ts";

@@ -4,11 +4,11 @@
  */
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { formatSelector } from "../../../shared/contract/documents/format-selector.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { parseSelector } from "../../../shared/contract/documents/parse-selector.ts";
+import { type LabelSelector, matchesAnyPattern } from "../../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { formatSelector } from "../../../shared/documents/format-selector.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { parseSelector } from "../../../shared/documents/parse-selector.ts";
-import { type LabelSelector, matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { readBundleSource } from "../../build/bundle-source.ts";

@@ -1,8 +1,8 @@
 /** This file finds the values and labels that a site would refuse, with the site's own code. */
 import { join } from "node:path";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import type { VariableDeclaration } from "../../../shared/documents/variable.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import type { VariableDeclaration } from "../../../shared/contract/documents/variable.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { ownValue } from "../../../shared/own-value.ts";

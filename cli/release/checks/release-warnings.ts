@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
-import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { matchesAnyPattern } from "../../../shared/contract/documents/schema-types.ts";
+import { sealedValuesOf } from "../../../shared/contract/documents/site-secrets.ts";
 import { OLDEST_AGENT } from "../../../shared/features.ts";
 import { agentVersionOf, isAgentDeployment } from "../../../shared/kubernetes/agent-deployment.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";

@@ -1,8 +1,8 @@
 /** A site that was offline skips versions, unless `from` makes it take them as steps. */
 
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { compareVersionOrder, type LabelSelector } from "../../../shared/documents/schema-types.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { compareVersionOrder, type LabelSelector } from "../../../shared/contract/documents/schema-types.ts";
 import { isJob, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { phaseOf } from "../../../shared/kubernetes/object-selector.ts";
 import { compareVersions, type NumberedVersion } from "../../../shared/version-order.ts";

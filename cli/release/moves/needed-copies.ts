@@ -1,4 +1,4 @@
-import type { SiteView } from "../../../shared/api/fleet.ts";
+import type { SiteView } from "../../../shared/contract/api/fleet.ts";
 import { identityOf, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { Harm } from "../../build/harms.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { dnsLabel } from "../../../shared/documents/schema-types.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { dnsLabel } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import { identityOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";

@@ -1,6 +1,6 @@
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { type LabelSelector, matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { type LabelSelector, matchesAnyPattern } from "../../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
 import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { warnOfSites } from "../../agents/old-agents.ts";

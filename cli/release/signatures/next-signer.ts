@@ -1,6 +1,6 @@
 /** This file lets a further signer arrive at the version that another person has begun to sign. */
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { differences } from "../../../shared/kubernetes/json-differences.ts";
 import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";

@@ -1,6 +1,6 @@
+import { BUNDLE_NAMESPACE } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { delegationFor } from "../../../shared/contract/documents/root.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
-import { delegationFor } from "../../../shared/documents/root.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import type { BuiltBundle } from "../../build/build-bundle.ts";
 import { asSameVersion } from "../../build/same-version.ts";

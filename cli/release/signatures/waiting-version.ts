@@ -6,9 +6,9 @@
 
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { type BundleManifest, bundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { type BundleManifest, bundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import type { Journal, SignedDocument } from "../../../shared/ports.ts";

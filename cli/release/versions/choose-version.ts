@@ -1,5 +1,5 @@
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { isHigherVersion } from "../../../shared/semver.ts";
 

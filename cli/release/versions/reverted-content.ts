@@ -1,4 +1,4 @@
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { isHigherVersion } from "../../../shared/semver.ts";
 import { sourceRevertCommand } from "../../../shared/texts/source-revert.ts";

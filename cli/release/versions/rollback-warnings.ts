@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { isHigherVersion } from "../../../shared/semver.ts";
 import { recreateWarning } from "../../../shared/texts/verb-effect.ts";
 import { mayFailToRollBack } from "../../../shared/waves/undo-recreate.ts";

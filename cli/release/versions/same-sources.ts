@@ -3,8 +3,8 @@
  * default has changed. That must make no new version, so a version also has the content of a folder
  * if it was built from the same sources.
  */
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import type { BuiltBundle } from "../../build/build-bundle.ts";
 import { differsOnlyInDefaults, mayDifferOnlyInDefaults, withSignedContent } from "../../build/other-defaults.ts";
 import { hasSameInputs } from "../../build/same-version.ts";

@@ -1,7 +1,7 @@
 import type { Context } from "hono";
-import type { MeView } from "../../../shared/api/verb.ts";
+import type { MeView } from "../../../shared/contract/api/verb.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { type Credential, currentValue } from "../../../shared/files/follow-files.ts";
 import type { Grant } from "../../../shared/grants/grant.ts";
 import { isPermitted, type Permission, type UserRole } from "../../../shared/user-roles.ts";

@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import * as z from "zod/mini";
-import { validate } from "../../../shared/documents/validate.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
 import { currentValue } from "../../../shared/files/follow-files.ts";
 import type { BrokerQuestions } from "../../broker/bus.ts";
 import type { ApiOptions } from "../options.ts";

@@ -1,6 +1,6 @@
 import type { Context, Hono } from "hono";
-import { type LoginAnswer, type LoginRequest, loginCode, loginRequest } from "../../../shared/api/login.ts";
-import { validate } from "../../../shared/documents/validate.ts";
+import { type LoginAnswer, type LoginRequest, loginCode, loginRequest } from "../../../shared/contract/api/login.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
 import type { LoginCodes, StartSession } from "../../people/login-codes.ts";
 import type { Sessions } from "../../people/sessions.ts";
 import { originOf } from "../origin.ts";

@@ -3,7 +3,7 @@ import {
   bundleRevertQuery,
   bundleRevertRequest,
   bundleRevertView,
-} from "../../../shared/api/bundle-revert.ts";
+} from "../../../shared/contract/api/bundle-revert.ts";
 import { choicesProblem } from "../../../shared/texts/revert-text.ts";
 import { sourceRevertCommand } from "../../../shared/texts/source-revert.ts";
 import { type ApiRoute, commandRoute, readRoute } from "../api-route.ts";

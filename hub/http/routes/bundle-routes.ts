@@ -1,7 +1,7 @@
 import * as z from "zod/mini";
-import { bundleDetails as detailsSchema, bundleList as listSchema } from "../../../shared/api/bundle.ts";
-import { runChanges } from "../../../shared/api/rollout.ts";
-import { formatTimestamp, version } from "../../../shared/documents/schema-types.ts";
+import { bundleDetails as detailsSchema, bundleList as listSchema } from "../../../shared/contract/api/bundle.ts";
+import { runChanges } from "../../../shared/contract/api/rollout.ts";
+import { formatTimestamp, version } from "../../../shared/contract/documents/schema-types.ts";
 import { bundleDetails, bundleList } from "../../views/bundles/bundle-details.ts";
 import { changesBetween } from "../../views/bundles/version-changes.ts";
 import { type ApiRoute, positiveNumber, readRoute } from "../api-route.ts";

@@ -1,7 +1,7 @@
-import { driveContent, type VisitAnswer, visitAnswer, visitRequest } from "../../../shared/api/drives.ts";
+import { driveContent, type VisitAnswer, visitAnswer, visitRequest } from "../../../shared/contract/api/drives.ts";
+import { VISIT_MAX_BYTES, type Visit } from "../../../shared/contract/messages/drive.ts";
 import { parseStatement } from "../../../shared/crypto/join-secret.ts";
 import { formatError, isRefusal } from "../../../shared/errors.ts";
-import { VISIT_MAX_BYTES, type Visit } from "../../../shared/messages/drive.ts";
 import { type ApiRoute, commandRoute } from "../api-route.ts";
 import type { SeenFleet } from "../fleet-access.ts";
 import { problemResponse } from "../problem-response.ts";

@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
-import { eventList } from "../../../shared/api/fleet.ts";
-import { formatTimestamp, siteId, timestamp } from "../../../shared/documents/schema-types.ts";
+import { eventList } from "../../../shared/contract/api/fleet.ts";
+import { formatTimestamp, siteId, timestamp } from "../../../shared/contract/documents/schema-types.ts";
 import type { StoredEvent } from "../../store/store.ts";
 import { versionsAndRemovals } from "../../views/bundles/known-versions.ts";
 import { eventsInPeriod } from "../../views/fleet/events-in-period.ts";

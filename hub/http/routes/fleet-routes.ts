@@ -1,8 +1,8 @@
 import * as z from "zod/mini";
-import { agentList } from "../../../shared/api/agents.ts";
-import { fleetView } from "../../../shared/api/fleet.ts";
-import { fleetExport } from "../../../shared/api/fleet-export.ts";
-import { statusView } from "../../../shared/api/status.ts";
+import { agentList } from "../../../shared/contract/api/agents.ts";
+import { fleetView } from "../../../shared/contract/api/fleet.ts";
+import { fleetExport } from "../../../shared/contract/api/fleet-export.ts";
+import { statusView } from "../../../shared/contract/api/status.ts";
 import { exportFleet } from "../../views/fleet/fleet-export.ts";
 import { currentFleet } from "../../views/fleet/fleet-view.ts";
 import { currentStatus } from "../../views/fleet/status-view.ts";

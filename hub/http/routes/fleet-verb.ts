@@ -1,5 +1,5 @@
-import { fleetVerbAnswer, fleetVerbRequest } from "../../../shared/api/verb.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { fleetVerbAnswer, fleetVerbRequest } from "../../../shared/contract/api/verb.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { FLEET_VERBS } from "../../../shared/run-verbs.ts";
 import { withTimestamps } from "../../views/fleet/fleet-pause.ts";

@@ -1,8 +1,8 @@
 import * as z from "zod/mini";
-import { commitList } from "../../../shared/api/commits.ts";
-import { sitePast } from "../../../shared/api/site-past.ts";
-import { timelineView } from "../../../shared/api/timeline.ts";
-import { timestamp } from "../../../shared/documents/schema-types.ts";
+import { commitList } from "../../../shared/contract/api/commits.ts";
+import { sitePast } from "../../../shared/contract/api/site-past.ts";
+import { timelineView } from "../../../shared/contract/api/timeline.ts";
+import { timestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { findCommits } from "../../views/bundles/find-commits.ts";
 import { type Range, timeline } from "../../views/fleet/timeline.ts";

@@ -6,8 +6,8 @@ import {
   UPLOAD_PART_BYTES,
   uploadAnswer,
   uploadQuery,
-} from "../../../shared/api/images.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+} from "../../../shared/contract/api/images.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { grantsFor, isLimited } from "../../../shared/grants/grant.ts";
 import { listImageFiles, receivePart } from "../../../shared/mirror/image-files.ts";

@@ -1,11 +1,11 @@
 import type { Context, Hono } from "hono";
 import * as z from "zod/mini";
-import { joinBatchView, joinList, newJoinBatch } from "../../../shared/api/joins.ts";
-import { statedNameSchema } from "../../../shared/api/verb.ts";
-import { validate } from "../../../shared/documents/validate.ts";
+import { joinBatchView, joinList, newJoinBatch } from "../../../shared/contract/api/joins.ts";
+import { statedNameSchema } from "../../../shared/contract/api/verb.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
+import { joinRequest } from "../../../shared/contract/messages/join.ts";
+import { type TrustMessage, toRelay } from "../../../shared/contract/messages/relayed-documents.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { joinRequest } from "../../../shared/messages/join.ts";
-import { type TrustMessage, toRelay } from "../../../shared/messages/relayed-documents.ts";
 import { type ApiRoute, commandRoute, json, readRoute } from "../api-route.ts";
 import type { ApiOptions } from "../options.ts";
 import { callerAddress } from "../origin.ts";

@@ -1,4 +1,4 @@
-import { knownAnswer, knownRequest } from "../../../shared/api/known.ts";
+import { knownAnswer, knownRequest } from "../../../shared/contract/api/known.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { selectMarks } from "../../views/findings/select-marks.ts";
 import { commandRoute } from "../api-route.ts";

@@ -1,5 +1,5 @@
-import { peopleList } from "../../../shared/api/people.ts";
-import { meView as meSchema } from "../../../shared/api/verb.ts";
+import { peopleList } from "../../../shared/contract/api/people.ts";
+import { meView as meSchema } from "../../../shared/contract/api/verb.ts";
 import { isLimited } from "../../../shared/grants/grant.ts";
 import { grantsOf } from "../../people/token-owner.ts";
 import { type ApiRoute, readRoute } from "../api-route.ts";

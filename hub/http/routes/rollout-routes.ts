@@ -1,14 +1,14 @@
 import * as z from "zod/mini";
-import { filePreview } from "../../../shared/api/file-preview.ts";
-import { rolloutList as listSchema, revertView } from "../../../shared/api/fleet.ts";
+import { filePreview } from "../../../shared/contract/api/file-preview.ts";
+import { rolloutList as listSchema, revertView } from "../../../shared/contract/api/fleet.ts";
 import {
   rolloutDetails as detailsSchema,
   diffView,
   runChanges,
   runDetails as runSchema,
-} from "../../../shared/api/rollout.ts";
+} from "../../../shared/contract/api/rollout.ts";
+import { textPattern } from "../../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { textPattern } from "../../../shared/documents/schema-types.ts";
 import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
 import { RUN_PHASES } from "../../../shared/run-verbs.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";

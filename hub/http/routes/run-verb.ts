@@ -1,5 +1,5 @@
-import type { RunView } from "../../../shared/api/fleet.ts";
-import { verbAnswer, verbRequest } from "../../../shared/api/verb.ts";
+import type { RunView } from "../../../shared/contract/api/fleet.ts";
+import { verbAnswer, verbRequest } from "../../../shared/contract/api/verb.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { isVerbAllowed, VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import { runViews } from "../../views/fleet/fleet-view.ts";

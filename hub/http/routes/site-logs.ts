@@ -1,4 +1,4 @@
-import { logList, logRequest } from "../../../shared/api/logs.ts";
+import { logList, logRequest } from "../../../shared/contract/api/logs.ts";
 import { commandRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
 

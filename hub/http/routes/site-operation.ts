@@ -1,12 +1,12 @@
-import { actionAnswer, actionResultRequest, actionRunRequest } from "../../../shared/api/actions.ts";
+import { actionAnswer, actionResultRequest, actionRunRequest } from "../../../shared/contract/api/actions.ts";
 import {
   type RepairAnswer,
   repairAnswer,
   restartRequest,
   resumeRequest,
   suspendRequest,
-} from "../../../shared/api/repair.ts";
-import { MAX_NOTE_LENGTH, type OperationRequest } from "../../../shared/messages/site-operation.ts";
+} from "../../../shared/contract/api/repair.ts";
+import { MAX_NOTE_LENGTH, type OperationRequest } from "../../../shared/contract/messages/site-operation.ts";
 import { VERB_OF_OPERATION } from "../../people/commands.ts";
 import { type ApiRoute, type CommandRequest, commandRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";

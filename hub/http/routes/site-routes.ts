@@ -3,8 +3,8 @@ import {
   siteDetails as detailsSchema,
   siteList as listSchema,
   siteObjectList as objectsSchema,
-} from "../../../shared/api/site.ts";
-import { parseSelector } from "../../../shared/documents/parse-selector.ts";
+} from "../../../shared/contract/api/site.ts";
+import { parseSelector } from "../../../shared/contract/documents/parse-selector.ts";
 import {
   dnsLabel,
   duration,
@@ -14,7 +14,7 @@ import {
   siteId,
   textPattern,
   version,
-} from "../../../shared/documents/schema-types.ts";
+} from "../../../shared/contract/documents/schema-types.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { CAUSE_WORDS, STATE_WORDS } from "../../../shared/findings/site-filter.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";

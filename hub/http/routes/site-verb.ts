@@ -1,4 +1,9 @@
-import { type SiteVerbAnswer, siteRevertRequest, siteVerbAnswer, siteVerbRequest } from "../../../shared/api/verb.ts";
+import {
+  type SiteVerbAnswer,
+  siteRevertRequest,
+  siteVerbAnswer,
+  siteVerbRequest,
+} from "../../../shared/contract/api/verb.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
 import { type ApiRoute, type CommandRequest, commandRoute } from "../api-route.ts";

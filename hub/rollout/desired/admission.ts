@@ -1,5 +1,9 @@
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import {
+  compareVersionOrder,
+  formatTimestamp,
+  shortenDigest,
+} from "../../../shared/contract/documents/schema-types.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { earliestStart } from "../../../shared/verify/bundle.ts";
 import { compareVersions } from "../../../shared/version-order.ts";

@@ -4,8 +4,8 @@
  * when they start.
  */
 
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import { isSettled } from "../../../shared/messages/report.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { isSettled } from "../../../shared/contract/messages/report.ts";
 import { exceeds, tolerableUnhealthy } from "../../../shared/waves/percent.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import { type BundleFacts, lastRunOf, newestOfFile, type RunFacts } from "../facts/bundle-facts.ts";

@@ -2,8 +2,8 @@
  * A connected site reports each commit, and then gets its next assignment. A drive must bring the
  * end of that exchange at once, so this file plays it through with the usual rules.
  */
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { commitsOf, isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Assigned, DriveEntry, FleetMember } from "../../fleet/site.ts";

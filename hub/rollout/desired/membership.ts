@@ -1,7 +1,7 @@
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { isSettled, type ReportItem } from "../../../shared/messages/report.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
+import { compareVersionOrder, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { isSettled, type ReportItem } from "../../../shared/contract/messages/report.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import { ineligibleReason } from "../../../shared/waves/eligibility.ts";
 import type { Target } from "../../../shared/waves/plan.ts";

@@ -1,4 +1,4 @@
-import type { Report } from "../../../shared/messages/report.ts";
+import type { Report } from "../../../shared/contract/messages/report.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { type SiteState, siteState } from "../facts/evidence.ts";

@@ -1,4 +1,4 @@
-import { isSettled } from "../../../shared/messages/report.ts";
+import { isSettled } from "../../../shared/contract/messages/report.ts";
 import { brokenRequirement, type CommittedVersion, unmetRequirement } from "../../../shared/verify/requirements.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { commitsOf } from "../../fleet/commits.ts";

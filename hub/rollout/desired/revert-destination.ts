@@ -1,5 +1,5 @@
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { removalAdvice } from "../../../shared/texts/behind-reasons.ts";
 import { revertCommand } from "../../../shared/texts/revert-advice.ts";

@@ -1,6 +1,6 @@
 /** This file says what the hub assigns to a site that gets no other version. */
-import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
-import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
+import { compareVersionOrder, type VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
+import { isReportOf, type ReportItem } from "../../../shared/contract/messages/report.ts";
 import { ineligibleReason } from "../../../shared/waves/eligibility.ts";
 import { commitsOf, isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Commit } from "../../fleet/site.ts";

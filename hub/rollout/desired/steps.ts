@@ -2,8 +2,8 @@
  * A site that does not meet the `from` of a version first commits versions in between. The run that
  * has completed such a step gives it to the site, under the rules of catching up.
  */
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { shortenDigest, type VersionOrder } from "../../../shared/documents/schema-types.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { shortenDigest, type VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
 import { type PathVersion, type UpgradePath, upgradePath } from "../../../shared/verify/upgrade-path.ts";
 import type { NumberedVersion } from "../../../shared/version-order.ts";
 import { ineligibleReason } from "../../../shared/waves/eligibility.ts";

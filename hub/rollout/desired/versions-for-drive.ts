@@ -1,5 +1,5 @@
-import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { isSettled } from "../../../shared/messages/report.ts";
+import { compareVersionOrder, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { isSettled } from "../../../shared/contract/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import { isAllowedByRecord } from "../../../shared/waves/eligibility.ts";

@@ -1,6 +1,6 @@
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { OwnerWait } from "../../../shared/messages/owner.ts";
-import { isReportOf } from "../../../shared/messages/report.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { OwnerWait } from "../../../shared/contract/messages/owner.ts";
+import { isReportOf } from "../../../shared/contract/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { SiteState } from "../facts/evidence.ts";
 import type { Revision } from "../model/revision.ts";

@@ -1,4 +1,4 @@
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import type { Assigned } from "../../fleet/site.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { hasAcknowledged, isDownloading, isSent, type SiteState } from "../facts/evidence.ts";

@@ -2,7 +2,7 @@
  * With `prepare.approveTakeover`, a site gets its first version of a bundle only if its dry run
  * shows that nothing would change, or if a person has approved the result of that dry run.
  */
-import { UNAPPROVED } from "../../../shared/documents/rollout.ts";
+import { UNAPPROVED } from "../../../shared/contract/documents/rollout.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { UNAPPROVED_TEXT } from "../../../shared/texts/code-text.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";

@@ -1,6 +1,6 @@
-import type { BlockingRun } from "../../../shared/api/run-status.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import type { BlockingRun } from "../../../shared/contract/api/run-status.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { PauseEntry } from "../../fleet/pause-entry.ts";
 import type { Fleet } from "../../fleet/site.ts";

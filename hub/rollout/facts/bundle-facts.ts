@@ -1,6 +1,6 @@
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { PauseEntry } from "../../fleet/pause-entry.ts";

@@ -1,5 +1,5 @@
-import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { type PreparedRevision } from "../../../shared/messages/report.ts";
+import { compareVersionOrder, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { type PreparedRevision } from "../../../shared/contract/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { hasSafeguard } from "../model/purpose.ts";
 import { type Run, rulesOf } from "../model/run.ts";

@@ -1,7 +1,7 @@
-import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { compareVersionOrder, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { isReportOf, type ReportItem } from "../../../shared/contract/messages/report.ts";
+import { describeSuspensions, suspensionsOf } from "../../../shared/contract/messages/suspension.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
-import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
-import { describeSuspensions, suspensionsOf } from "../../../shared/messages/suspension.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { cloneProblem } from "../../fleet/clones.ts";
 import { versionKey } from "../../fleet/commits.ts";

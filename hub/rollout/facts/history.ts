@@ -1,4 +1,4 @@
-import { type LabelSelector, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { type LabelSelector, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { keepsVersions } from "../model/purpose.ts";

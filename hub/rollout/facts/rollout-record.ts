@@ -1,4 +1,4 @@
-import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
+import { compareVersionOrder, type VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";

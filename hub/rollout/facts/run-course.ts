@@ -1,5 +1,5 @@
 /** This file tells `skerry apply` whether the run of a rollout file should be left to finish. */
-import type { CourseState, CourseView } from "../../../shared/api/promotion.ts";
+import type { CourseState, CourseView } from "../../../shared/contract/api/promotion.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import type { Reason } from "../model/reason.ts";

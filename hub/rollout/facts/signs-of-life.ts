@@ -1,5 +1,5 @@
 /** A version can kill its sites after their wave has passed, and a dead site reports nothing. */
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { isWayOut, openWave, type Run } from "../model/run.ts";
 
 /** Two reports may be lost before a site counts as silent. */

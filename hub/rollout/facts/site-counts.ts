@@ -1,5 +1,5 @@
-import type { Failure, SiteSample } from "../../../shared/api/run-status.ts";
-import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { Failure, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import { healthySeconds } from "../../fleet/healthy-time.ts";
 import type { FleetMember } from "../../fleet/site.ts";

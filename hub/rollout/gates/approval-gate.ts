@@ -1,4 +1,4 @@
-import { awaitsApproval } from "../../../shared/documents/rollout.ts";
+import { awaitsApproval } from "../../../shared/contract/documents/rollout.ts";
 import { guardsTakeovers } from "../desired/wait-for-takeover.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
 import { type Reason, sampleOf } from "../model/reason.ts";

@@ -1,5 +1,5 @@
 /** Measures what the sites of a wave are compared with: the fleet's past, and the other sites. */
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { stateSince } from "../../fleet/bundle-health.ts";
 import { addUp, gatheredDays, HISTORY_DAYS, type Hours, measureDowntime } from "../../fleet/downtime.ts";

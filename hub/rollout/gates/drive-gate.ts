@@ -1,5 +1,5 @@
 /** No site can pass a gate in a run whose sites are all updated by USB drive. */
-import { isSettled } from "../../../shared/messages/report.ts";
+import { isSettled } from "../../../shared/contract/messages/report.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { isVisited, type SiteState, siteState, valuesSince } from "../facts/evidence.ts";

@@ -1,5 +1,5 @@
-import type { NotCounted } from "../../../shared/api/run-status.ts";
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { NotCounted } from "../../../shared/contract/api/run-status.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import type { Fleet } from "../../fleet/site.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";

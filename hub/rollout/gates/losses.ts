@@ -1,5 +1,5 @@
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import { keyOfLoss } from "../../../shared/messages/losses.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { keyOfLoss } from "../../../shared/contract/messages/losses.ts";
 import { itemOf } from "../facts/evidence.ts";
 import { atSites, type SiteLoss, sitesWith, unacceptedLosses } from "../model/losses.ts";
 import { allOf, type Reason } from "../model/reason.ts";

@@ -1,4 +1,4 @@
-import { SITE_OUTCOMES } from "../../../shared/documents/rollout.ts";
+import { SITE_OUTCOMES } from "../../../shared/contract/documents/rollout.ts";
 import { exceeds } from "../../../shared/waves/percent.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { ReconnectStatus } from "../../fleet/reconnects.ts";

@@ -1,4 +1,4 @@
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { minCount, quorumSize } from "../../../shared/waves/percent.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
 import { allOf, type Reason, WHOLE_RUN } from "../model/reason.ts";

@@ -1,4 +1,4 @@
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { nextFreeSlot } from "../desired/pace.ts";
 import { completedAt, type History } from "../facts/history.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";

@@ -1,4 +1,4 @@
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { minCount } from "../../../shared/waves/percent.ts";
 import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import { kindOfBundle, lastsSince } from "../../fleet/trouble-record.ts";

@@ -2,8 +2,8 @@
  * This gate holds a run while its version is suspect, so that no further site gets the version. It
  * pauses the run if the evidence has been certain for long enough.
  */
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import { endOfMinute } from "../../fleet/downtime.ts";

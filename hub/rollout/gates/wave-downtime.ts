@@ -1,8 +1,8 @@
 /**
  * Measures the downtime of a wave's sites since they got the version, and says whose fault it is.
  */
-import { durationMs } from "../../../shared/documents/schema-types.ts";
-import { isSettled } from "../../../shared/messages/report.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
+import { isSettled } from "../../../shared/contract/messages/report.ts";
 import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
 import { endOfMinute, type Hours, isWithin, measureDowntime, type Period, withHistory } from "../../fleet/downtime.ts";

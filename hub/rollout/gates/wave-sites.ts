@@ -1,5 +1,5 @@
-import type { Failure, SiteSample } from "../../../shared/api/run-status.ts";
-import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { Failure, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { tolerableUnhealthy } from "../../../shared/waves/percent.ts";
 import type { MarkedSite, SiteCounts } from "../facts/site-counts.ts";
 import { SAMPLE_SIZE } from "../model/reason.ts";

@@ -1,5 +1,5 @@
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
+import type { LabelSelector } from "../../../shared/contract/documents/schema-types.ts";
 import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import type { Phase, Run } from "./run.ts";
 import { runNumber } from "./run-id.ts";

@@ -1,4 +1,4 @@
-import type { RunStatus, SiteSample } from "../../../shared/api/run-status.ts";
+import type { RunStatus, SiteSample } from "../../../shared/contract/api/run-status.ts";
 import type { Reason } from "./reason.ts";
 
 type Status<Kind> = Extract<RunStatus, { kind: Kind }>;

@@ -1,5 +1,5 @@
-import { keyOfLoss, type Loss } from "../../../shared/messages/losses.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import { keyOfLoss, type Loss } from "../../../shared/contract/messages/losses.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import type { Figures } from "./reason.ts";
 import { isWayOut, type Run } from "./run.ts";
 

@@ -1,4 +1,4 @@
-import type { FinishedJob } from "../../../shared/api/run-status.ts";
+import type { FinishedJob } from "../../../shared/contract/api/run-status.ts";
 
 /** Says what a run is for. */
 export type Purpose = Release | RollbackRun | SiteRecords;

@@ -1,5 +1,5 @@
-import type { BlockingRun, Failure, NotCounted, SiteSample } from "../../../shared/api/run-status.ts";
-import type { Loss } from "../../../shared/messages/losses.ts";
+import type { BlockingRun, Failure, NotCounted, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import type { Loss } from "../../../shared/contract/messages/losses.ts";
 
 /**
  * A reason is one thing that holds a run. The gates and the blockers return reasons, and the table

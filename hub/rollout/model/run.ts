@@ -1,5 +1,5 @@
-import type { FinishedJob } from "../../../shared/api/run-status.ts";
-import type { Rollout } from "../../../shared/documents/rollout.ts";
+import type { FinishedJob } from "../../../shared/contract/api/run-status.ts";
+import type { Rollout } from "../../../shared/contract/documents/rollout.ts";
 import type { Plan, PlannedWave, Target } from "../../../shared/waves/plan.ts";
 import type { PastRequest } from "../../fleet/requests.ts";
 import type { ProgressMap } from "./progress-map.ts";

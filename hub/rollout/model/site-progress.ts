@@ -1,4 +1,4 @@
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 

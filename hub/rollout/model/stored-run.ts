@@ -1,4 +1,4 @@
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { initialProgress } from "./progress-map.ts";
 import { plannedSites, type Run } from "./run.ts";
 import { pendingProgress, type SiteProgress } from "./site-progress.ts";

@@ -1,5 +1,5 @@
-import { DOWNLOADING } from "../../../shared/documents/rollout.ts";
-import { isHealthy, isReportOf } from "../../../shared/messages/report.ts";
+import { DOWNLOADING } from "../../../shared/contract/documents/rollout.ts";
+import { isHealthy, isReportOf } from "../../../shared/contract/messages/report.ts";
 import type { SiteState } from "../facts/evidence.ts";
 import { NO_PODS, type SiteProgress, type SiteVerdict, UPDATING } from "../model/site-progress.ts";
 import { isReportValid } from "./follow-assignment.ts";

@@ -1,7 +1,7 @@
-import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
+import { DOWNLOADING, type SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
+import { isHealthy, isReportOf, isSettled, type ReportItem } from "../../../shared/contract/messages/report.ts";
+import { describeScaled } from "../../../shared/contract/messages/scaled-workloads.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
-import { isHealthy, isReportOf, isSettled, type ReportItem } from "../../../shared/messages/report.ts";
-import { describeScaled } from "../../../shared/messages/scaled-workloads.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { obstacleOf, waitsForUncordon } from "../../fleet/blocked.ts";
 import type { Assigned } from "../../fleet/site.ts";

@@ -1,4 +1,4 @@
-import { isHealthy, isReportOf, isSettled } from "../../../shared/messages/report.ts";
+import { isHealthy, isReportOf, isSettled } from "../../../shared/contract/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";

@@ -2,7 +2,7 @@
  * A site's way through a run is a state machine. Its states are the outcomes that people see, and
  * `site-event.ts` finds the event. `docs/develop/architecture.md` has a diagram.
  */
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
 import type { Desired } from "../desired/desired-version.ts";

@@ -1,4 +1,4 @@
-import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
+import { DOWNLOADING, type SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { RunFacts } from "../facts/bundle-facts.ts";
 import { answerOf, isReady, preparesFirst } from "../facts/dry-run.ts";

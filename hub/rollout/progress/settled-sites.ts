@@ -1,6 +1,6 @@
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import type { Report, ReportItem } from "../../../shared/messages/report.ts";
-import { isHealthy } from "../../../shared/messages/report.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import type { Report, ReportItem } from "../../../shared/contract/messages/report.ts";
+import { isHealthy } from "../../../shared/contract/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
 import { hasAcknowledged, itemOf } from "../facts/evidence.ts";

@@ -3,7 +3,7 @@
  * what has just changed, so the same event repeats for as long as it lasts. `outcome.ts` has the
  * table that says what each event does to the site's outcome.
  */
-import { isReportOf, isSettled } from "../../../shared/messages/report.ts";
+import { isReportOf, isSettled } from "../../../shared/contract/messages/report.ts";
 import { isAllowedByRecord } from "../../../shared/waves/eligibility.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";

@@ -1,4 +1,4 @@
-import { DOWNLOADING } from "../../../shared/documents/rollout.ts";
+import { DOWNLOADING } from "../../../shared/contract/documents/rollout.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { Desired } from "../desired/desired-version.ts";
 import { freshUntil } from "../facts/evidence.ts";

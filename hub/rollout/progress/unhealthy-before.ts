@@ -1,5 +1,5 @@
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { isReportOf, type ReportItem } from "../../../shared/contract/messages/report.ts";
 import { unhealthyObjects } from "../../../shared/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";

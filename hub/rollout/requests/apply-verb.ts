@@ -1,4 +1,4 @@
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { Fleet } from "../../fleet/site.ts";
 import { isGuardedTakeover } from "../desired/wait-for-takeover.ts";

@@ -1,4 +1,4 @@
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
 import { waitsForOtherRollout } from "../facts/blockers.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";

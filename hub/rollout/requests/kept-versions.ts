@@ -1,4 +1,4 @@
-import type { RevertView } from "../../../shared/api/fleet.ts";
+import type { RevertView } from "../../../shared/contract/api/fleet.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { type BundleFacts, targetOf } from "../facts/bundle-facts.ts";

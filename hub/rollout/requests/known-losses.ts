@@ -1,4 +1,4 @@
-import { keyOfLoss } from "../../../shared/messages/losses.ts";
+import { keyOfLoss } from "../../../shared/contract/messages/losses.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { itemOf } from "../facts/evidence.ts";

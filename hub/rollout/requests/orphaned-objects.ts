@@ -1,5 +1,5 @@
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { PruneAllow } from "../../../shared/render/data-protection.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 

@@ -1,6 +1,6 @@
 /** This file says what each site will run after `skerry revert`. */
 
-import type { BundleRevertView } from "../../../shared/api/bundle-revert.ts";
+import type { BundleRevertView } from "../../../shared/contract/api/bundle-revert.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { isSameVersion } from "../../fleet/commits.ts";

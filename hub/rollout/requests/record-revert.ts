@@ -1,6 +1,6 @@
-import type { RevertView } from "../../../shared/api/fleet.ts";
-import type { FinishedJob } from "../../../shared/api/run-status.ts";
-import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
+import type { RevertView } from "../../../shared/contract/api/fleet.ts";
+import type { FinishedJob } from "../../../shared/contract/api/run-status.ts";
+import { isReportOf, type ReportItem } from "../../../shared/contract/messages/report.ts";
 import { finishedJobsAt } from "../../../shared/waves/finished-jobs.ts";
 import type { ExcludedSite } from "../../../shared/waves/plan.ts";
 import type { Fleet, FleetMember } from "../../fleet/site.ts";

@@ -3,9 +3,9 @@
  * sites keep an earlier record in the next run, so that a release does not bring the values back.
  */
 
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { sealedValuesOf } from "../../../shared/contract/documents/site-secrets.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { KeptRecord, Plan, Target } from "../../../shared/waves/plan.ts";
 import type { FleetMember } from "../../fleet/site.ts";

@@ -1,5 +1,5 @@
+import { isReportOf, type ReportItem } from "../../../shared/contract/messages/report.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { recreateWarning } from "../../../shared/texts/verb-effect.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";

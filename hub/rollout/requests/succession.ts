@@ -3,7 +3,7 @@
  * it. Renaming, splitting and merging files must not change what sites run.
  */
 
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
 import { selectorsOverlap } from "../../../shared/render/selector-overlap.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";

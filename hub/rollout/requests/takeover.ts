@@ -1,4 +1,4 @@
-import { awaitsApproval } from "../../../shared/documents/rollout.ts";
+import { awaitsApproval } from "../../../shared/contract/documents/rollout.ts";
 import type { Fleet } from "../../fleet/site.ts";
 import { guardsTakeovers } from "../desired/wait-for-takeover.ts";
 import { dryRunOf } from "../facts/dry-run.ts";

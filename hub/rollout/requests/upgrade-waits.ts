@@ -3,8 +3,8 @@
  * of the marked sites still wait, and ends their wait.
  */
 
-import type { SiteChange } from "../../../shared/api/verb.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { SiteChange } from "../../../shared/contract/api/verb.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
 import type { Site } from "../../fleet/site.ts";

@@ -1,6 +1,10 @@
 /** This file says which runs and versions the hub still needs after the retention has ended. */
 
-import { compareVersionOrder, shortenDigest, type VersionOrder } from "../../../shared/documents/schema-types.ts";
+import {
+  compareVersionOrder,
+  shortenDigest,
+  type VersionOrder,
+} from "../../../shared/contract/documents/schema-types.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import { stepsOfFleet } from "../desired/steps.ts";

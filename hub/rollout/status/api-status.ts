@@ -4,8 +4,8 @@
  * does not name appears as a wave that waits, or as a pause by the hub.
  */
 
-import type { Failure, NotCounted, PauseReason, RunStatus } from "../../../shared/api/run-status.ts";
-import { namesExcusedSites } from "../../../shared/api/run-status.ts";
+import type { Failure, NotCounted, PauseReason, RunStatus } from "../../../shared/contract/api/run-status.ts";
+import { namesExcusedSites } from "../../../shared/contract/api/run-status.ts";
 import type { GateStatus } from "../model/gate-status.ts";
 import { allOf, type Figures, idsOf, NO_SITES, type Reason, WHOLE_RUN } from "../model/reason.ts";
 import { whoPaused } from "./blocker-reasons.ts";

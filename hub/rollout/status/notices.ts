@@ -1,4 +1,4 @@
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 import { targetName } from "../../../shared/texts/labels.ts";
 import type { Reason } from "../model/reason.ts";

@@ -1,7 +1,7 @@
 /** This part of the table of reasons has those for which a gate pauses a run. */
 
-import type { SentenceView, SiteSample } from "../../../shared/api/run-status.ts";
-import { describeLoss, keyOfLoss, MAX_LOSSES } from "../../../shared/messages/losses.ts";
+import type { SentenceView, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import { describeLoss, keyOfLoss, MAX_LOSSES } from "../../../shared/contract/messages/losses.ts";
 import { hasNotStarted, resultText } from "../../../shared/texts/code-text.ts";
 import { sitesOf } from "../../../shared/texts/site-health.ts";
 import { ALL_PODS, atSites, sitesWith, withLossesAccepted } from "../model/losses.ts";

@@ -1,5 +1,5 @@
-import type { RunStatus } from "../../../shared/api/run-status.ts";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { type GateStatus, reasonsOf } from "../model/gate-status.ts";
 import { type Milestones, openWave, type Phase, type Run } from "../model/run.ts";
 import { NO_SUCCESSOR } from "./api-status.ts";

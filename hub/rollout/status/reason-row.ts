@@ -1,6 +1,6 @@
 /** These types describe a row of the table of reasons. */
-import type { NotCounted, SiteSample } from "../../../shared/api/run-status.ts";
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { NotCounted, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import type { RunCause } from "../../../shared/findings/fleet-findings.ts";
 import { revertCommand } from "../../../shared/texts/revert-advice.ts";
 import type { Figures, Reason, ReasonKind } from "../model/reason.ts";

@@ -2,8 +2,8 @@
  * This is the table of everything that can hold a run. A new reason needs its figures in
  * `model/reason.ts`, a row in one part of this table, and a gate in `gates/gate-list.ts`.
  */
-import type { Verdict } from "../../../shared/api/fleet.ts";
-import type { RunStatus, SentenceView } from "../../../shared/api/run-status.ts";
+import type { Verdict } from "../../../shared/contract/api/fleet.ts";
+import type { RunStatus, SentenceView } from "../../../shared/contract/api/run-status.ts";
 import type { RunCause } from "../../../shared/findings/fleet-findings.ts";
 import { type Reason, type ReasonKind, WHOLE_RUN } from "../model/reason.ts";
 import type { PauseCause, Run } from "../model/run.ts";

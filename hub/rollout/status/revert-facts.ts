@@ -1,4 +1,4 @@
-import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
+import { compareVersionOrder } from "../../../shared/contract/documents/schema-types.ts";
 import type { RevertFacts } from "../../../shared/texts/revert-advice.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { isAboutRecords, isRollbackRun, keepsVersions } from "../model/purpose.ts";

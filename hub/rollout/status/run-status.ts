@@ -1,4 +1,4 @@
-import type { Failure, FinishedJob, RunStatus, SiteSample } from "../../../shared/api/run-status.ts";
+import type { Failure, FinishedJob, RunStatus, SiteSample } from "../../../shared/contract/api/run-status.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { isOrAre, sitesOf } from "../../../shared/texts/site-health.ts";
 import type { Reason } from "../model/reason.ts";

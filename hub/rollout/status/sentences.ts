@@ -1,4 +1,4 @@
-import type { SentenceView } from "../../../shared/api/run-status.ts";
+import type { SentenceView } from "../../../shared/contract/api/run-status.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 
 /** A sentence has no full stop yet. One that does not apply is null, false or undefined. */

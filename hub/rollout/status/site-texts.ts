@@ -1,6 +1,6 @@
 /** These functions name sites in the sentences about a run. */
-import type { Failure, NotCounted, SiteSample } from "../../../shared/api/run-status.ts";
-import { downloadsImages, UNAPPROVED } from "../../../shared/documents/rollout.ts";
+import type { Failure, NotCounted, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import { downloadsImages, UNAPPROVED } from "../../../shared/contract/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { isOrAre, sitesOf } from "../../../shared/texts/site-health.ts";
 import { CORDONED, NO_PODS } from "../model/site-progress.ts";

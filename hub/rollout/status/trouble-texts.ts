@@ -1,5 +1,5 @@
 /** The reasons that the comparison gives share these sentences and limits. */
-import type { SiteSample } from "../../../shared/api/run-status.ts";
+import type { SiteSample } from "../../../shared/contract/api/run-status.ts";
 import { formatDuration } from "../../../shared/format-duration.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { sitesOf } from "../../../shared/texts/site-health.ts";

@@ -1,5 +1,5 @@
 /** This file gives the stored sites what later hubs have come to store about a site. */
-import { BLOCK_CODES, BLOCK_REASONS, type BlockedVersion } from "../../../shared/messages/blocked.ts";
+import { BLOCK_CODES, BLOCK_REASONS, type BlockedVersion } from "../../../shared/contract/messages/blocked.ts";
 import { stateSince } from "../../fleet/bundle-health.ts";
 import type { Outage, Site, Span } from "../../fleet/site.ts";
 import type { TroubleTimes } from "../../fleet/trouble-times.ts";

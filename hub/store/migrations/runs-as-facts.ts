@@ -3,7 +3,7 @@
  * decisions read, so that no decision depends on which release stored a run.
  */
 
-import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
+import { compareVersionOrder } from "../../../shared/contract/documents/schema-types.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { PauseEntry } from "../../fleet/pause-entry.ts";

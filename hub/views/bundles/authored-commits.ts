@@ -1,4 +1,4 @@
-import type { AuthoredCommit } from "../../../shared/api/commits.ts";
+import type { AuthoredCommit } from "../../../shared/contract/api/commits.ts";
 import type { MainCommit } from "../../repository/repository-state.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import type { Snapshot } from "../snapshot.ts";

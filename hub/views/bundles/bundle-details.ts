@@ -1,6 +1,6 @@
-import type { BundleDetails, BundleList, BundleVersionView, FateView } from "../../../shared/api/bundle.ts";
-import type { AuthoredCommit } from "../../../shared/api/commits.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { BundleDetails, BundleList, BundleVersionView, FateView } from "../../../shared/contract/api/bundle.ts";
+import type { AuthoredCommit } from "../../../shared/contract/api/commits.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { FleetMember } from "../../fleet/site.ts";

@@ -1,5 +1,5 @@
-import type { BundleDetails } from "../../../shared/api/bundle.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { BundleDetails } from "../../../shared/contract/api/bundle.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";

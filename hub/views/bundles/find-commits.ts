@@ -1,7 +1,7 @@
 /** This file finds commits of `main`, and says how far each one has come in its rollouts. */
 
-import type { CommitList, CommitStage, CommitState } from "../../../shared/api/commits.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { CommitList, CommitStage, CommitState } from "../../../shared/contract/api/commits.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { MainCommit } from "../../repository/repository-state.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";

@@ -1,4 +1,4 @@
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { Snapshot } from "../snapshot.ts";
 import { digestsWith } from "./version-traits.ts";
 

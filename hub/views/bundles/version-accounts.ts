@@ -3,8 +3,8 @@
  * the runs and their reverts, and which sites run it now, according to their reports. Pages and
  * commands read it here, because a run cannot tell that a later revert has passed its version.
  */
-import type { FateState, FateView } from "../../../shared/api/bundle.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { FateState, FateView } from "../../../shared/contract/api/bundle.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
 import { type History, historyOf } from "../../rollout/facts/history.ts";

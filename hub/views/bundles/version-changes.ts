@@ -1,6 +1,6 @@
-import type { RunChanges } from "../../../shared/api/rollout.ts";
-import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
-import { jsonPointer } from "../../../shared/documents/validate.ts";
+import type { RunChanges } from "../../../shared/contract/api/rollout.ts";
+import { compareVersionOrder } from "../../../shared/contract/documents/schema-types.ts";
+import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { formatValue } from "../../../shared/kubernetes/json-differences.ts";
 import { compareVersions, type ObjectChange, type VersionContent } from "../../../shared/mirror/compare-versions.ts";

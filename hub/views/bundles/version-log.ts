@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import type { EventKind } from "../../../shared/messages/event.ts";
+import type { EventKind } from "../../../shared/contract/messages/event.ts";
 import type { StoredEvent } from "../../store/store.ts";
 import type { HubPort } from "../snapshot.ts";
 

@@ -1,8 +1,8 @@
 /** This module derives facts for the hub's lists from the content of published versions. */
 
-import type { BundleView } from "../../../shared/api/fleet.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { type LabelSelector, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { BundleView } from "../../../shared/contract/api/fleet.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { type LabelSelector, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";

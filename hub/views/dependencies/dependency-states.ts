@@ -1,10 +1,10 @@
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { ClusterUse } from "../../broker/bus.ts";
-import type { MirrorFacts } from "../../mirror/mirror-watch.ts";
+import type { MirrorFacts } from "../../features/mirror/mirror-watch.ts";
+import type { StandbyFacts } from "../../features/standby/standby-facts.ts";
 import type { PollResult } from "../../repository/poll-result.ts";
 import type { Deliveries } from "../../sending/retrying-sender.ts";
-import type { StandbyFacts } from "../../standby/standby-facts.ts";
 import { type Dependency, untried, unused } from "./dependency.ts";
 import { standbyState } from "./standby-state.ts";
 import { type CertificateFacts, certificateState, keyState, type RootFacts, rootState } from "./trust-states.ts";

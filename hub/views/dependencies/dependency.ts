@@ -1,4 +1,4 @@
-import type { DependencyName, DependencyState } from "../../../shared/api/dependencies.ts";
+import type { DependencyName, DependencyState } from "../../../shared/contract/api/dependencies.ts";
 
 /** The state of one thing that the hub needs. The message of `ok` says what the hub has seen. */
 export interface Dependency {

@@ -1,8 +1,8 @@
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { certificatesIn } from "../../../shared/http/pinned-certificate.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
-import type { Credentials } from "../../standby/credentials.ts";
-import type { StandbyFacts } from "../../standby/standby-facts.ts";
+import type { Credentials } from "../../features/standby/credentials.ts";
+import type { StandbyFacts } from "../../features/standby/standby-facts.ts";
 import { checkPins, type PinCheck } from "../../tls/pin-check.ts";
 import { type Dependency, untried } from "./dependency.ts";
 import { keyState } from "./trust-states.ts";

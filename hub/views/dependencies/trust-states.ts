@@ -1,5 +1,5 @@
 /** Judges whether sites accept a hub. The running hub and `skerry-hub doctor` share these rules. */
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import type { PinCheck } from "../../tls/pin-check.ts";
 import { type Dependency, untried } from "./dependency.ts";

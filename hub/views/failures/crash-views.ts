@@ -1,10 +1,10 @@
-import type { CrashesView } from "../../../shared/api/crashes.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { CrashesView } from "../../../shared/contract/api/crashes.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { command } from "../../../shared/texts/behind-reasons.ts";
 import { crashSentences, crashTitle } from "../../../shared/texts/crash-text.ts";
 import { revertCommand } from "../../../shared/texts/revert-advice.ts";
-import { crashCounts, sitesOfEntry } from "../../crashes/crash-counts.ts";
-import { type CrashEntry, isListed, type RollbackTarget, verdictOf } from "../../crashes/crash-entry.ts";
+import { crashCounts, sitesOfEntry } from "../../features/crashes/crash-counts.ts";
+import { type CrashEntry, isListed, type RollbackTarget, verdictOf } from "../../features/crashes/crash-entry.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import { isRollbackRun } from "../../rollout/model/purpose.ts";
 import { hasPause, isFinal, type Run } from "../../rollout/model/run.ts";

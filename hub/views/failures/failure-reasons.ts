@@ -1,7 +1,7 @@
-import type { ReasonView } from "../../../shared/api/fleet.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { ReasonView } from "../../../shared/contract/api/fleet.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
 import { isUnhealthy } from "../../fleet/bundle-health.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";

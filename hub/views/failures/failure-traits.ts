@@ -1,5 +1,5 @@
-import type { CommonTraitView } from "../../../shared/api/crashes.ts";
-import type { NodeFacts } from "../../../shared/messages/facts.ts";
+import type { CommonTraitView } from "../../../shared/contract/api/crashes.ts";
+import type { NodeFacts } from "../../../shared/contract/messages/facts.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { Run } from "../../rollout/model/run.ts";
 import type { SiteProgress } from "../../rollout/model/site-progress.ts";

@@ -1,5 +1,5 @@
-import type { Connection } from "../../../shared/api/fleet.ts";
-import type { RootDocument } from "../../../shared/documents/root.ts";
+import type { Connection } from "../../../shared/contract/api/fleet.ts";
+import type { RootDocument } from "../../../shared/contract/documents/root.ts";
 import { type Finding, groupKey } from "../../../shared/findings/causes.ts";
 import { crashingVersions } from "../../../shared/findings/fleet-findings.ts";
 import type { Release } from "../../../shared/texts/labels.ts";

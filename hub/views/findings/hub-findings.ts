@@ -1,7 +1,7 @@
 /** This file lists the findings that are not about a site. */
 
-import type { RolloutView } from "../../../shared/api/fleet.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { RolloutView } from "../../../shared/contract/api/fleet.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import type { Finding } from "../../../shared/findings/causes.ts";
 import { fleetFindings, upkeepFindings } from "../../../shared/findings/fleet-findings.ts";
 import { isFinal } from "../../rollout/model/run.ts";

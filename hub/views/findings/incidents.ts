@@ -3,8 +3,8 @@
  * because each reader gets them from the faults of the sites that they may see.
  */
 
-import type { FleetView, SiteView } from "../../../shared/api/fleet.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { FleetView, SiteView } from "../../../shared/contract/api/fleet.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { countLabels, labelsOf, MIN_SITES } from "../../../shared/findings/status/silence.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { EndedFault, Fault } from "../../fleet/trouble-times.ts";

@@ -1,5 +1,5 @@
-import type { FindingView } from "../../../shared/api/finding.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { FindingView } from "../../../shared/contract/api/finding.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import type { Finding } from "../../../shared/findings/causes.ts";
 import type { KnownMark, Site } from "../../fleet/site.ts";
 

@@ -1,4 +1,4 @@
-import { isHealthy, isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
+import { isHealthy, isReportOf, type ReportItem } from "../../../shared/contract/messages/report.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 
 export interface NotableBundles {

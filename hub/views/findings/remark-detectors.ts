@@ -1,11 +1,15 @@
 /** These detectors find what is worth saying about a site, whatever its state is. */
 
-import { delegationFor } from "../../../shared/documents/root.ts";
-import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { delegationFor } from "../../../shared/contract/documents/root.ts";
+import {
+  compareVersionOrder,
+  formatTimestamp,
+  shortenDigest,
+} from "../../../shared/contract/documents/schema-types.ts";
+import { HIGH_LOAD } from "../../../shared/contract/messages/facts.ts";
+import { describeLoss } from "../../../shared/contract/messages/losses.ts";
 import { isAgentTooOld, OLDEST_AGENT } from "../../../shared/features.ts";
 import type { Finding } from "../../../shared/findings/causes.ts";
-import { HIGH_LOAD } from "../../../shared/messages/facts.ts";
-import { describeLoss } from "../../../shared/messages/losses.ts";
 import { waitsForUncordon } from "../../fleet/blocked.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import { reconnectSeconds, restartSeconds } from "../../fleet/reconnects.ts";

@@ -1,7 +1,7 @@
-import type { KnownRequest } from "../../../shared/api/known.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { parseSelector } from "../../../shared/documents/parse-selector.ts";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import type { KnownRequest } from "../../../shared/contract/api/known.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { parseSelector } from "../../../shared/contract/documents/parse-selector.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { needsPerson } from "../../../shared/findings/cause.ts";
 import { SITE_ROWS } from "../../../shared/findings/causes.ts";

@@ -2,8 +2,8 @@
  * This file lists all findings of a site. The command line, the web UI, metrics and alerts use this
  * list. A site takes a few microseconds, so a whole fleet can be evaluated at any time.
  */
-import type { SiteState } from "../../../shared/api/finding.ts";
-import type { Connection } from "../../../shared/api/fleet.ts";
+import type { SiteState } from "../../../shared/contract/api/finding.ts";
+import type { Connection } from "../../../shared/contract/api/fleet.ts";
 import { type Finding, siteRowOf } from "../../../shared/findings/causes.ts";
 import { stateOf } from "../../../shared/findings/site-state.ts";
 import type { FleetMember } from "../../fleet/site.ts";

@@ -1,9 +1,9 @@
 /** These detectors find what keeps a site from being healthy. */
 
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { describeBlocked, runningProblem } from "../../../shared/contract/messages/blocked.ts";
 import { type Finding } from "../../../shared/findings/causes.ts";
 import { groupOf } from "../../../shared/findings/state-groups.ts";
-import { describeBlocked, runningProblem } from "../../../shared/messages/blocked.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { codeText } from "../../../shared/texts/code-text.ts";
 import { isMoving } from "../../../shared/texts/site-health.ts";

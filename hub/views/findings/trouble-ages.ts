@@ -1,7 +1,7 @@
 /** This file notes when the hub first saw each cause at a site, and gives findings these times. */
 
-import type { FindingView } from "../../../shared/api/finding.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { FindingView } from "../../../shared/contract/api/finding.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { needsPerson } from "../../../shared/findings/cause.ts";
 import { type Finding, siteRowOf } from "../../../shared/findings/causes.ts";
 import type { Silence } from "../../../shared/findings/site-causes.ts";

@@ -1,4 +1,4 @@
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { Finding } from "../../../shared/findings/causes.ts";
 import { isAllowedByRecord } from "../../../shared/waves/eligibility.ts";
 import { commitsOf } from "../../fleet/commits.ts";

@@ -1,6 +1,6 @@
-import type { FleetChange, RunChange, SiteChange } from "../../../shared/api/change.ts";
-import type { FleetView, RunView, SiteView, WaveView } from "../../../shared/api/fleet.ts";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import type { FleetChange, RunChange, SiteChange } from "../../../shared/contract/api/change.ts";
+import type { FleetView, RunView, SiteView, WaveView } from "../../../shared/contract/api/fleet.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 
 const HOUR_SECONDS = 3600;
 

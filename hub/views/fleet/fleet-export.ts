@@ -1,5 +1,5 @@
-import { type FleetExport } from "../../../shared/api/fleet-export.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { type FleetExport } from "../../../shared/contract/api/fleet-export.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
 import { runsForSteps } from "../../rollout/desired/steps.ts";
 import { holdReason } from "../../rollout/facts/evidence.ts";

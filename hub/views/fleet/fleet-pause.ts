@@ -1,5 +1,5 @@
-import type { FleetPauseView } from "../../../shared/api/fleet.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { FleetPauseView } from "../../../shared/contract/api/fleet.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { type Freeze, isInEffect } from "../../fleet/pause-entry.ts";
 import type { Snapshot } from "../snapshot.ts";
 

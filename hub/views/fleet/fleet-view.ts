@@ -1,6 +1,13 @@
-import type { DependencyName, DependencyView } from "../../../shared/api/dependencies.ts";
-import type { EventView, FleetView, RolloutList, RolloutView, RunView, SiteView } from "../../../shared/api/fleet.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { DependencyName, DependencyView } from "../../../shared/contract/api/dependencies.ts";
+import type {
+  EventView,
+  FleetView,
+  RolloutList,
+  RolloutView,
+  RunView,
+  SiteView,
+} from "../../../shared/contract/api/fleet.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { healthOfState, shownState } from "../../../shared/findings/site-state.ts";
 import { OUTAGE_AFTER_MS } from "../../../shared/findings/status/silence.ts";
 import { dependencyText } from "../../../shared/texts/dependency-text.ts";

@@ -1,4 +1,4 @@
-import type { FleetPauseView, UnfinishedRun } from "../../../shared/api/fleet.ts";
+import type { FleetPauseView, UnfinishedRun } from "../../../shared/contract/api/fleet.ts";
 import { isFinal } from "../../rollout/model/run.ts";
 import { runSchedules } from "../runs/run-schedules.ts";
 import type { Snapshot } from "../snapshot.ts";

@@ -1,7 +1,13 @@
-import type { FindingView } from "../../../shared/api/finding.ts";
-import type { FleetView, SiteView } from "../../../shared/api/fleet.ts";
-import type { MapSite, OpenAlert, StatusChange, StatusView, StatusWithMap } from "../../../shared/api/status.ts";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import type { FindingView } from "../../../shared/contract/api/finding.ts";
+import type { FleetView, SiteView } from "../../../shared/contract/api/fleet.ts";
+import type {
+  MapSite,
+  OpenAlert,
+  StatusChange,
+  StatusView,
+  StatusWithMap,
+} from "../../../shared/contract/api/status.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import type { StatusSite } from "../../../shared/findings/status/entries.ts";
 import { statusOf } from "../../../shared/findings/status/fleet-status.ts";
 import { isUsuallySilent } from "../../../shared/findings/status/silence.ts";

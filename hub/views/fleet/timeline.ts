@@ -1,7 +1,7 @@
 /** This file puts the fleet's incidents and releases, and its coming waves, on one timeline. */
 
-import type { TimelineEntry, TimelineKind, TimelineView } from "../../../shared/api/timeline.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { TimelineEntry, TimelineKind, TimelineView } from "../../../shared/contract/api/timeline.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { causeName } from "../../../shared/findings/compare-sites.ts";
 import { waitText } from "../../../shared/texts/forecast-text.ts";
 import { formatCount, releaseName } from "../../../shared/texts/labels.ts";

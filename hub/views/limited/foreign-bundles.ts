@@ -1,6 +1,6 @@
 /** A customer whose role covers only their own sites must not learn what other customers run. */
 
-import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
+import { matchesAnyPattern } from "../../../shared/contract/documents/schema-types.ts";
 import { coversBundle, coversLabels, type Grant } from "../../../shared/grants/grant.ts";
 import { isOutOfScope } from "../../../shared/waves/eligibility.ts";
 import type { Target } from "../../../shared/waves/plan.ts";

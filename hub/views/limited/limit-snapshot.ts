@@ -1,4 +1,4 @@
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
 import { covers, coversBundle, coversLabels, type Grant } from "../../../shared/grants/grant.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { Fault } from "../../fleet/trouble-times.ts";

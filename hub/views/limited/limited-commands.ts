@@ -1,7 +1,7 @@
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { isActionRequest } from "../../../shared/contract/messages/site-operation.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { covers, coversLabels, type Grant, grantsFor } from "../../../shared/grants/grant.ts";
-import { isActionRequest } from "../../../shared/messages/site-operation.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import {
   type KnownCommand,

@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import type { RevertView } from "../../../shared/api/fleet.ts";
+import type { RevertView } from "../../../shared/contract/api/fleet.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { covers, coversBundle, type Grant, grantsFor, isLimited } from "../../../shared/grants/grant.ts";
 import type { Permission } from "../../../shared/user-roles.ts";

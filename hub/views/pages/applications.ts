@@ -1,4 +1,4 @@
-import type { Application } from "../../../shared/api/pages.ts";
+import type { Application } from "../../../shared/contract/api/pages.ts";
 import { countStates, stateOf } from "../../../shared/findings/site-state.ts";
 import { leadingStage } from "../../../shared/findings/status/stage-text.ts";
 import { authoredCommitOf } from "../bundles/authored-commits.ts";

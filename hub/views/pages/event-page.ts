@@ -1,6 +1,6 @@
-import type { EventView } from "../../../shared/api/fleet.ts";
-import type { EventPage } from "../../../shared/api/pages.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { EventView } from "../../../shared/contract/api/fleet.ts";
+import type { EventPage } from "../../../shared/contract/api/pages.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { eventKindText } from "../../../shared/texts/labels.ts";
 import { versionsAndRemovals } from "../bundles/known-versions.ts";
 import { eventsInPeriod } from "../fleet/events-in-period.ts";

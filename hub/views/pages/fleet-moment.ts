@@ -1,6 +1,6 @@
-import type { StatusWithMap } from "../../../shared/api/status.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import type { StatusWithMap } from "../../../shared/contract/api/status.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { namesIn } from "../../../shared/texts/site-words.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { SiteFindings } from "../findings/site-findings.ts";

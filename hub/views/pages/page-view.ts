@@ -1,5 +1,5 @@
-import { patchBetween } from "../../../shared/api/page-patch.ts";
-import type { PageView } from "../../../shared/api/pages.ts";
+import { patchBetween } from "../../../shared/contract/api/page-patch.ts";
+import type { PageView } from "../../../shared/contract/api/pages.ts";
 import { failuresOfBrokenSite } from "../../../shared/findings/status/entries.ts";
 import { crashViews } from "../failures/crash-views.ts";
 import { mapSite } from "../fleet/status-view.ts";

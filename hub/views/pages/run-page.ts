@@ -1,8 +1,8 @@
-import type { RunView } from "../../../shared/api/fleet.ts";
-import type { FleetVerbPreview, PageView, RunPage, SitesBehind } from "../../../shared/api/pages.ts";
-import { NOT_DONE_PER_PAGE } from "../../../shared/api/pages.ts";
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import { awaitsApproval } from "../../../shared/documents/rollout.ts";
+import type { RunView } from "../../../shared/contract/api/fleet.ts";
+import type { FleetVerbPreview, PageView, RunPage, SitesBehind } from "../../../shared/contract/api/pages.ts";
+import { NOT_DONE_PER_PAGE } from "../../../shared/contract/api/pages.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
+import { awaitsApproval } from "../../../shared/contract/documents/rollout.ts";
 import { detailOf, rowOf, siteRowOf } from "../../../shared/findings/causes.ts";
 import { worstFirst } from "../../../shared/findings/site-state.ts";
 import { isVerbAllowed } from "../../../shared/run-verbs.ts";

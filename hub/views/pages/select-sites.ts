@@ -1,8 +1,8 @@
-import type { SiteState } from "../../../shared/api/finding.ts";
-import { SITE_STATES } from "../../../shared/api/finding.ts";
-import type { SiteTable } from "../../../shared/api/pages.ts";
-import { areaOf, isInside, positionOf } from "../../../shared/api/position.ts";
-import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
+import type { SiteState } from "../../../shared/contract/api/finding.ts";
+import { SITE_STATES } from "../../../shared/contract/api/finding.ts";
+import type { SiteTable } from "../../../shared/contract/api/pages.ts";
+import { areaOf, isInside, positionOf } from "../../../shared/contract/api/position.ts";
+import { duration, durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { SEVERITIES } from "../../../shared/findings/cause.ts";
 import { matchesFilter } from "../../../shared/findings/site-filter.ts";
 import { shownSeverity } from "../../../shared/findings/site-state.ts";

@@ -1,7 +1,7 @@
-import type { FindingView } from "../../../shared/api/finding.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { parseSelector } from "../../../shared/documents/parse-selector.ts";
-import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
+import type { FindingView } from "../../../shared/contract/api/finding.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { parseSelector } from "../../../shared/contract/documents/parse-selector.ts";
+import type { LabelSelector } from "../../../shared/contract/documents/schema-types.ts";
 import { siteRowOf } from "../../../shared/findings/causes.ts";
 import { matchesFilter, STATE_WORDS } from "../../../shared/findings/site-filter.ts";
 import { STATE_LABELS } from "../../../shared/findings/site-state.ts";

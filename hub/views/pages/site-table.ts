@@ -1,7 +1,7 @@
-import type { FindingView } from "../../../shared/api/finding.ts";
-import type { BundleView, SiteView } from "../../../shared/api/fleet.ts";
-import type { SiteTable, SiteTableRow } from "../../../shared/api/pages.ts";
-import { SITES_PER_PAGE } from "../../../shared/api/pages.ts";
+import type { FindingView } from "../../../shared/contract/api/finding.ts";
+import type { BundleView, SiteView } from "../../../shared/contract/api/fleet.ts";
+import type { SiteTable, SiteTableRow } from "../../../shared/contract/api/pages.ts";
+import { SITES_PER_PAGE } from "../../../shared/contract/api/pages.ts";
 import { needsPerson } from "../../../shared/findings/cause.ts";
 import { detailOf, siteRowOf } from "../../../shared/findings/causes.ts";
 import { STATE_LABELS, shownSeverity, worstFirst } from "../../../shared/findings/site-state.ts";

@@ -1,6 +1,6 @@
-import type { RunView, WaveView } from "../../../shared/api/fleet.ts";
-import type { WavePart } from "../../../shared/api/pages.ts";
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { RunView, WaveView } from "../../../shared/contract/api/fleet.ts";
+import type { WavePart } from "../../../shared/contract/api/pages.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { STATE_LABELS } from "../../../shared/findings/site-state.ts";
 import type { StatusSite } from "../../../shared/findings/status/entries.ts";
 import type { Tone } from "../../../shared/texts/labels.ts";

@@ -1,4 +1,4 @@
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";

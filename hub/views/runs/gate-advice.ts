@@ -1,4 +1,4 @@
-import type { RunStatus } from "../../../shared/api/run-status.ts";
+import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { isOrAre } from "../../../shared/texts/site-health.ts";
 import type { FleetMember } from "../../fleet/site.ts";

@@ -1,4 +1,4 @@
-import type { RevertView } from "../../../shared/api/fleet.ts";
+import type { RevertView } from "../../../shared/contract/api/fleet.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
 import type { Run } from "../../rollout/model/run.ts";
 import type { HubPort } from "../snapshot.ts";

@@ -1,6 +1,6 @@
 /** This file shows the versions that wait, with the same decision that `skerry apply` makes. */
-import type { CourseView, WaitingView } from "../../../shared/api/promotion.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { CourseView, WaitingView } from "../../../shared/contract/api/promotion.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { decidePromotions, needsPerson, type PromotionInput } from "../../../shared/promotion/decide.ts";
 import { NOTHING_WAITS } from "../../../shared/promotion/waiting-file.ts";
 import { rolloutsToStart, type WaitingVersion, waitingText } from "../../../shared/promotion/waiting-text.ts";

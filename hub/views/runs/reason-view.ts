@@ -1,5 +1,5 @@
-import type { HeldByView } from "../../../shared/api/run-status.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { HeldByView } from "../../../shared/contract/api/run-status.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { type Reason, SAMPLE_SIZE } from "../../rollout/model/reason.ts";
 import type { Details } from "../../rollout/status/reason-row.ts";
 import { reasonSentences, rowOf } from "../../rollout/status/reasons.ts";

@@ -1,7 +1,7 @@
-import type { RolloutView, RunView } from "../../../shared/api/fleet.ts";
-import type { RolloutDetails, RunDetails, RunSummary } from "../../../shared/api/rollout.ts";
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { RolloutView, RunView } from "../../../shared/contract/api/fleet.ts";
+import type { RolloutDetails, RunDetails, RunSummary } from "../../../shared/contract/api/rollout.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import { runNumber } from "../../rollout/model/run-id.ts";
 import type { VersionAccounts } from "../bundles/version-accounts.ts";

@@ -1,6 +1,6 @@
-import type { Forecast, ForecastWait } from "../../../shared/api/forecast.ts";
-import { awaitsApproval } from "../../../shared/documents/rollout.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { Forecast, ForecastWait } from "../../../shared/contract/api/forecast.ts";
+import { awaitsApproval } from "../../../shared/contract/documents/rollout.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { type Course, type CourseSite, forecastOf } from "../../../shared/waves/forecast.ts";
 import { healthySeconds } from "../../fleet/healthy-time.ts";
 import { entryOf, type Freeze, isInEffect } from "../../fleet/pause-entry.ts";

@@ -1,4 +1,4 @@
-import type { Forecast } from "../../../shared/api/forecast.ts";
+import type { Forecast } from "../../../shared/contract/api/forecast.ts";
 import { precedingOf } from "../../rollout/facts/blockers.ts";
 import { isFinal } from "../../rollout/model/run.ts";
 import type { RunSnapshot, Snapshot } from "../snapshot.ts";

@@ -1,7 +1,7 @@
-import type { CrashesView } from "../../../shared/api/crashes.ts";
-import type { HealthCounts, RunView } from "../../../shared/api/fleet.ts";
-import type { RunStatus } from "../../../shared/api/run-status.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { CrashesView } from "../../../shared/contract/api/crashes.ts";
+import type { HealthCounts, RunView } from "../../../shared/contract/api/fleet.ts";
+import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { healthOfState } from "../../../shared/findings/site-state.ts";
 import { hasNotStarted } from "../../../shared/texts/code-text.ts";
 import { stopText } from "../../../shared/texts/fate-text.ts";

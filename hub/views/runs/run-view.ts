@@ -1,10 +1,10 @@
-import type { PreviewView, RunView, WaveView } from "../../../shared/api/fleet.ts";
-import type { RunStatus } from "../../../shared/api/run-status.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import { suspensionsOf } from "../../../shared/messages/suspension.ts";
+import type { PreviewView, RunView, WaveView } from "../../../shared/contract/api/fleet.ts";
+import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import { suspensionsOf } from "../../../shared/contract/messages/suspension.ts";
 import type { RevertFacts } from "../../../shared/texts/revert-advice.ts";
+import type { Preview } from "../../features/preview/preview.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import type { Preview } from "../../preview/preview.ts";
 import { siteState, valuesSince } from "../../rollout/facts/evidence.ts";
 import { type AnyRun, type ArchivedRun, countedWaves } from "../../rollout/model/archived-run.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";

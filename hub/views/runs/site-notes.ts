@@ -1,6 +1,6 @@
-import type { Failure, SiteNote, SiteSample } from "../../../shared/api/run-status.ts";
-import { isHealthy, isReportOf } from "../../../shared/messages/report.ts";
-import { suspensionsOf } from "../../../shared/messages/suspension.ts";
+import type { Failure, SiteNote, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import { isHealthy, isReportOf } from "../../../shared/contract/messages/report.ts";
+import { suspensionsOf } from "../../../shared/contract/messages/suspension.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { isUnhealthy } from "../../fleet/bundle-health.ts";
 import { holdOfBundle, holdReason, itemOf } from "../../rollout/facts/evidence.ts";

@@ -1,5 +1,5 @@
-import type { RunStatus } from "../../../shared/api/run-status.ts";
-import { isHealthy, isSettled } from "../../../shared/messages/report.ts";
+import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
+import { isHealthy, isSettled } from "../../../shared/contract/messages/report.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { isOrAre } from "../../../shared/texts/site-health.ts";
 import { isSameVersion } from "../../fleet/commits.ts";

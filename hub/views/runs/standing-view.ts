@@ -1,6 +1,6 @@
-import type { RolloutView } from "../../../shared/api/fleet.ts";
-import type { RolloutWarning, RolloutWarningCode, StandingView } from "../../../shared/api/standing.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { RolloutView } from "../../../shared/contract/api/fleet.ts";
+import type { RolloutWarning, RolloutWarningCode, StandingView } from "../../../shared/contract/api/standing.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { command } from "../../../shared/texts/behind-reasons.ts";
 import { formatCount, releaseName, targetName } from "../../../shared/texts/labels.ts";
 import { revertCommand } from "../../../shared/texts/revert-advice.ts";

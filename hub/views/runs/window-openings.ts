@@ -1,6 +1,6 @@
+import type { Rollout } from "../../../shared/contract/documents/rollout.ts";
+import { formatTimestamp, type Labels } from "../../../shared/contract/documents/schema-types.ts";
 import { nextOccurrence } from "../../../shared/cron.ts";
-import type { Rollout } from "../../../shared/documents/rollout.ts";
-import { formatTimestamp, type Labels } from "../../../shared/documents/schema-types.ts";
 import { validCron } from "../../../shared/waves/start-times.ts";
 import { timeZoneOf, ZONE_LABEL } from "../../../shared/waves/time-zone.ts";
 import type { FleetMember } from "../../fleet/site.ts";

@@ -1,4 +1,4 @@
-import type { AgentList } from "../../../shared/api/agents.ts";
+import type { AgentList } from "../../../shared/contract/api/agents.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
 import type { Snapshot } from "../snapshot.ts";
 

@@ -1,5 +1,5 @@
-import type { BehindView } from "../../../shared/api/standing.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { BehindView } from "../../../shared/contract/api/standing.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { type Lag, lagAdvice } from "../../../shared/findings/behind-causes.ts";
 import { detailOf, type Finding } from "../../../shared/findings/causes.ts";
 import { ownValue } from "../../../shared/own-value.ts";

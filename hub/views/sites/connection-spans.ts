@@ -1,6 +1,6 @@
-import type { Connection } from "../../../shared/api/fleet.ts";
-import type { SiteDetails } from "../../../shared/api/site.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { Connection } from "../../../shared/contract/api/fleet.ts";
+import type { SiteDetails } from "../../../shared/contract/api/site.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import type { ConnectionChange } from "../../store/store.ts";
 
 type Span = SiteDetails["connections"][number];

@@ -1,6 +1,6 @@
-import type { Connection } from "../../../shared/api/fleet.ts";
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import type { Connection } from "../../../shared/contract/api/fleet.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { Run } from "../../rollout/model/run.ts";
 

@@ -1,7 +1,7 @@
-import type { BundleView } from "../../../shared/api/fleet.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { BundleView } from "../../../shared/contract/api/fleet.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { isInScope } from "../../../shared/verify/bundle.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { hasEnded } from "../../rollout/model/run.ts";

@@ -1,4 +1,4 @@
-import type { SettingsView } from "../../../shared/api/network.ts";
+import type { SettingsView } from "../../../shared/contract/api/network.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 
 /** Returns undefined if the site has no signed network settings, and uses none. */

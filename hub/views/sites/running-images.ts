@@ -1,4 +1,4 @@
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { Snapshot } from "../snapshot.ts";
 
 /** Maps the short digest of each version that a site runs to the images in its signed manifest. */

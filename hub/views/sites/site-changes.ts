@@ -1,4 +1,4 @@
-import type { SiteChangeView } from "../../../shared/api/site.ts";
+import type { SiteChangeView } from "../../../shared/contract/api/site.ts";
 import type { StoredEvent } from "../../store/store.ts";
 import { type KnownVersions, versionOf } from "../bundles/known-versions.ts";
 import { eventView } from "../fleet/fleet-view.ts";

@@ -1,10 +1,10 @@
-import type { CrashRate, SiteCrashes } from "../../../shared/api/crashes.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { CrashRate, SiteCrashes } from "../../../shared/contract/api/crashes.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import { allCrashes } from "../../../shared/contract/messages/crashes.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import type { HiddenFailures } from "../../../shared/findings/remark-causes.ts";
-import { allCrashes } from "../../../shared/messages/crashes.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
-import { presentCrashes } from "../../crashes/counting-sites.ts";
-import { DAY } from "../../crashes/rules.ts";
+import { presentCrashes } from "../../features/crashes/counting-sites.ts";
+import { DAY } from "../../features/crashes/rules.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import { earlierCrashesOf } from "../../fleet/earlier-crashes.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";

@@ -1,7 +1,7 @@
-import type { SiteDetails, SiteRow } from "../../../shared/api/site.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { durationMs, formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { actionRefusal } from "../../../shared/messages/action-refusal.ts";
+import type { SiteDetails, SiteRow } from "../../../shared/contract/api/site.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { durationMs, formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { actionRefusal } from "../../../shared/contract/messages/action-refusal.ts";
 import { SITE_VERBS } from "../../../shared/run-verbs.ts";
 import { isMoving } from "../../../shared/texts/site-health.ts";
 import { isPermitted, USER_ROLES } from "../../../shared/user-roles.ts";

@@ -1,5 +1,5 @@
-import type { FactsView } from "../../../shared/api/facts.ts";
-import { LOW_DISK, type NodeFacts, type SiteFacts } from "../../../shared/messages/facts.ts";
+import type { FactsView } from "../../../shared/contract/api/facts.ts";
+import { LOW_DISK, type NodeFacts, type SiteFacts } from "../../../shared/contract/messages/facts.ts";
 import type { Site } from "../../fleet/site.ts";
 
 /** Returns undefined if the site has reported no facts. */

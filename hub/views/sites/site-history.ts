@@ -1,4 +1,4 @@
-import type { SiteDetails } from "../../../shared/api/site.ts";
+import type { SiteDetails } from "../../../shared/contract/api/site.ts";
 import { obstacleKindOf } from "../../fleet/blocked.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { StoredEvent } from "../../store/store.ts";

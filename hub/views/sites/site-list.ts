@@ -1,8 +1,8 @@
-import type { BundleView, SiteView } from "../../../shared/api/fleet.ts";
-import type { SiteList, SiteRow } from "../../../shared/api/site.ts";
-import type { BehindView } from "../../../shared/api/standing.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
+import type { BundleView, SiteView } from "../../../shared/contract/api/fleet.ts";
+import type { SiteList, SiteRow } from "../../../shared/contract/api/site.ts";
+import type { BehindView } from "../../../shared/contract/api/standing.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import type { LabelSelector } from "../../../shared/contract/documents/schema-types.ts";
 import type { Finding } from "../../../shared/findings/causes.ts";
 import { hasName, matchesFilter, type SiteFilter } from "../../../shared/findings/site-filter.ts";
 import { groupOf } from "../../../shared/findings/state-groups.ts";

@@ -1,6 +1,6 @@
-import type { SiteObjectList } from "../../../shared/api/site.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import type { SiteObject, SitePod } from "../../../shared/messages/site-objects.ts";
+import type { SiteObjectList } from "../../../shared/contract/api/site.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import type { SiteObject, SitePod } from "../../../shared/contract/messages/site-objects.ts";
 import type { ObjectsAnswer } from "../snapshot.ts";
 
 type ObjectView = SiteObjectList["bundles"][number]["objects"][number];

@@ -1,8 +1,8 @@
 /** This file says what a site ran during a period, who had approved that, and what was wrong. */
 
 import { setImmediate } from "node:timers/promises";
-import type { RanVersion, SitePast } from "../../../shared/api/site-past.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { RanVersion, SitePast } from "../../../shared/contract/api/site-past.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { commitsOf } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";

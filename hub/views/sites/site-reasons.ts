@@ -1,7 +1,7 @@
-import type { BundleView, SiteView } from "../../../shared/api/fleet.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { describeBlocked } from "../../../shared/messages/blocked.ts";
+import type { BundleView, SiteView } from "../../../shared/contract/api/fleet.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { describeBlocked } from "../../../shared/contract/messages/blocked.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { hasNotStarted, resultText } from "../../../shared/texts/code-text.ts";
 import { targetName } from "../../../shared/texts/labels.ts";

@@ -1,6 +1,6 @@
-import type { BundleView, SiteView } from "../../../shared/api/fleet.ts";
-import { delegationFor } from "../../../shared/documents/root.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { BundleView, SiteView } from "../../../shared/contract/api/fleet.ts";
+import { delegationFor } from "../../../shared/contract/documents/root.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { Finding } from "../../../shared/findings/causes.ts";
 import type { UsualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
 import { ownValue } from "../../../shared/own-value.ts";

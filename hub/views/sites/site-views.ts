@@ -1,5 +1,5 @@
-import type { SiteView } from "../../../shared/api/fleet.ts";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import type { SiteView } from "../../../shared/contract/api/fleet.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { type SiteContext, siteView } from "./site-view.ts";
 

@@ -1,5 +1,5 @@
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { Report } from "../../../shared/messages/report.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { Report } from "../../../shared/contract/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";

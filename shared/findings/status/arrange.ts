@@ -1,6 +1,6 @@
 /** The page and `skerry` order the entries themselves, because both add entries of their own. */
-import type { FindingView } from "../../api/finding.ts";
-import type { StatusEntry, StatusView } from "../../api/status.ts";
+import type { FindingView } from "../../contract/api/finding.ts";
+import type { StatusEntry, StatusView } from "../../contract/api/status.ts";
 import { cardsOf } from "../cards.ts";
 import { SEVERITIES } from "../cause.ts";
 import { entryOf, isOld, withoutFindings } from "./entry.ts";

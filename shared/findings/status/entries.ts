@@ -1,7 +1,7 @@
 /** This file groups all findings into entries, so that the status tells each fact once. */
 
-import type { FindingView } from "../../api/finding.ts";
-import type { SiteView } from "../../api/fleet.ts";
+import type { FindingView } from "../../contract/api/finding.ts";
+import type { SiteView } from "../../contract/api/fleet.ts";
 import { listFirst } from "../../list-first.ts";
 import { formatCount, releaseName } from "../../texts/labels.ts";
 import { revertCommand } from "../../texts/revert-advice.ts";

@@ -1,8 +1,8 @@
 /** This file turns cards into the entries of the status, and says how old an entry is. */
 
-import type { FindingView } from "../../api/finding.ts";
-import type { FleetView } from "../../api/fleet.ts";
-import type { Period, Statement, StatusEntry } from "../../api/status.ts";
+import type { FindingView } from "../../contract/api/finding.ts";
+import type { FleetView } from "../../contract/api/fleet.ts";
+import type { Period, Statement, StatusEntry } from "../../contract/api/status.ts";
 import { formatDuration } from "../../format-duration.ts";
 import { decisiveReason, excludedApprover } from "../../texts/verdict.ts";
 import { type Card, cardOf } from "../cards.ts";

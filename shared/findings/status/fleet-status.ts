@@ -1,5 +1,5 @@
-import type { FleetView } from "../../api/fleet.ts";
-import type { StatusView } from "../../api/status.ts";
+import type { FleetView } from "../../contract/api/fleet.ts";
+import type { StatusView } from "../../contract/api/status.ts";
 import { isRestored } from "../../texts/freeze-text.ts";
 import { namesIn } from "../../texts/site-words.ts";
 import { countStates } from "../site-state.ts";

@@ -1,4 +1,4 @@
-import type { Statement, StatusEntry, StatusView } from "../../api/status.ts";
+import type { Statement, StatusEntry, StatusView } from "../../contract/api/status.ts";
 import { formatCount } from "../../texts/labels.ts";
 import { isOrAre, sitesOf } from "../../texts/site-health.ts";
 import { needsPerson, type Severity } from "../cause.ts";

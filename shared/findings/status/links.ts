@@ -1,6 +1,6 @@
-import type { SiteState } from "../../api/finding.ts";
-import type { RunView } from "../../api/fleet.ts";
-import type { Statement } from "../../api/status.ts";
+import type { SiteState } from "../../contract/api/finding.ts";
+import type { RunView } from "../../contract/api/fleet.ts";
+import type { Statement } from "../../contract/api/status.ts";
 import { SEARCHED_KEYS } from "./silence.ts";
 
 /** These functions return paths in the web UI. Names are DNS labels, so they need no encoding. */

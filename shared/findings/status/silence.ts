@@ -1,8 +1,8 @@
 /** One site that is away for a moment is normal. This file finds the silence that is not. */
 
-import type { FindingView } from "../../api/finding.ts";
-import type { SiteView } from "../../api/fleet.ts";
-import type { StatusEntry } from "../../api/status.ts";
+import type { FindingView } from "../../contract/api/finding.ts";
+import type { SiteView } from "../../contract/api/fleet.ts";
+import type { StatusEntry } from "../../contract/api/status.ts";
 import { listFirst } from "../../list-first.ts";
 import { formatCount } from "../../texts/labels.ts";
 import { isOrAre } from "../../texts/site-health.ts";

@@ -1,5 +1,5 @@
 /** The page and `skerry` describe the stages of a bundle with these words. */
-import type { BundleStages, Stage, StageState } from "../../api/status.ts";
+import type { BundleStages, Stage, StageState } from "../../contract/api/status.ts";
 import { formatCount, type Label, PHASE } from "../../texts/labels.ts";
 import { isOrAre } from "../../texts/site-health.ts";
 import { atTime } from "../../texts/time-text.ts";

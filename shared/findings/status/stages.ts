@@ -1,6 +1,6 @@
 /** This file lists the rollouts of each bundle in the order in which a version passes them. */
-import type { RolloutView, RunView } from "../../api/fleet.ts";
-import type { BundleStages, Stage, StageState } from "../../api/status.ts";
+import type { RolloutView, RunView } from "../../contract/api/fleet.ts";
+import type { BundleStages, Stage, StageState } from "../../contract/api/status.ts";
 import { hasFailed, runVersion } from "../../texts/labels.ts";
 import { runCounts } from "../../texts/run-headline.ts";
 import { decisiveReason } from "../../texts/verdict.ts";

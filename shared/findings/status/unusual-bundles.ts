@@ -1,6 +1,6 @@
 /** With many bundles, a list of sites shows only what differs from the rest of the fleet. */
-import type { BundleList } from "../../api/bundle.ts";
-import type { BundleView } from "../../api/fleet.ts";
+import type { BundleList } from "../../contract/api/bundle.ts";
+import type { BundleView } from "../../contract/api/fleet.ts";
 
 /** Up to this many bundles, a list has room for all versions of each site. */
 export const MAX_LISTED_BUNDLES = 3;

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
 import { Answers, type Operations } from "../../../agent/hub-link/answers.ts";
-import type { OperationRequest } from "../../../shared/messages/site-operation.ts";
+import type { OperationRequest } from "../../../shared/contract/messages/site-operation.ts";
 import { runAnswer } from "../../support/action-run.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { FakeClock } from "../../support/clock.ts";

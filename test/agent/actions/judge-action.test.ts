@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { judgeAction } from "../../../agent/actions/judge-action.ts";
+import { judgeAction } from "../../../agent/features/actions/judge-action.ts";
 import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";
 
 const MESH = { name: "mesh", state: { running: {} } };

@@ -5,11 +5,11 @@ import {
   type Offer,
   type OfferedVersion,
   type SiteBundle,
-} from "../../../agent/adopt/choose-adoption.ts";
-import { driveChoices } from "../../../agent/adopt/drive-choices.ts";
+} from "../../../agent/features/adopt/choose-adoption.ts";
+import { driveChoices } from "../../../agent/features/adopt/drive-choices.ts";
 import type { BundleState, Revision } from "../../../agent/store/store.ts";
 import { remainingSteps } from "../../../agent/target/active-adoption.ts";
-import type { DriveAssignment } from "../../../shared/messages/drive.ts";
+import type { DriveAssignment } from "../../../shared/contract/messages/drive.ts";
 
 const v = (minor: number, from?: number): OfferedVersion => ({
   version: `1.${minor}.0`,

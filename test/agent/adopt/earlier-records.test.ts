@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { readEarlierRecords } from "../../../agent/adopt/earlier-records.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import { withSecrets } from "../../../shared/documents/site-secrets.ts";
+import { readEarlierRecords } from "../../../agent/features/adopt/earlier-records.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
+import { withSecrets } from "../../../shared/contract/documents/site-secrets.ts";
 import type { SignedDocument } from "../../../shared/ports.ts";
 import { packSignedDocument } from "../../../shared/source/mirror-layout.ts";
 import { keys, signedSite, siteDocument, trustedRoot } from "../../support/fleet.ts";

@@ -3,7 +3,7 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, wr
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { unpackMirror } from "../../../agent/adopt/unpack-mirror.ts";
+import { unpackMirror } from "../../../agent/features/adopt/unpack-mirror.ts";
 
 const MIRROR = {
   "index.zst": "i",

@@ -6,10 +6,10 @@ import {
   NOT_RUN,
   unknown,
   withResult,
-} from "../../../agent/checks/check-result.ts";
-import { type CheckDeps, runCheck } from "../../../agent/checks/run-check.ts";
+} from "../../../agent/features/checks/check-result.ts";
+import { type CheckDeps, runCheck } from "../../../agent/features/checks/run-check.ts";
 import { KubeError } from "../../../agent/kube/kube.ts";
-import type { PrometheusQuery } from "../../../shared/documents/health-check.ts";
+import type { PrometheusQuery } from "../../../shared/contract/documents/health-check.ts";
 import { FIELD_MANAGER, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { NEEDS_PROMETHEUS, startPrometheus } from "../../support/prometheus.ts";

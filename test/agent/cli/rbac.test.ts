@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { rbacYaml } from "../../../agent/cli/rbac.ts";
 import { rbacFor } from "../../../agent/rights/rbac-rules.ts";
-import type { Delegation } from "../../../shared/documents/root.ts";
+import type { Delegation } from "../../../shared/contract/documents/root.ts";
 import { isJsonObject } from "../../../shared/kubernetes/kube-object.ts";
 import { readYamlDocuments } from "../../../shared/yaml/yaml-documents.ts";
 import { rootDocument, signedRoot } from "../../support/fleet.ts";

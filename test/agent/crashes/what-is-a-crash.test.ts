@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { crashReason, killOf } from "../../../agent/crashes/crash-reason.ts";
+import { crashReason, killOf } from "../../../agent/features/crashes/crash-reason.ts";
 import { type KnownExits, mayHaveWaited, newExits } from "../../../agent/observe/container-exits.ts";
 import { observePod } from "../../../agent/observe/observe-pod.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import type { JsonObject, KubeObject, ObservedPod } from "../../../shared/kubernetes/kube-object.ts";
 
 const at = (second: number) => formatTimestamp(Date.parse("2027-01-04T08:00:00Z") + second * 1000);

@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import { restartWorkload } from "../../../agent/repair/restart-workload.ts";
+import { restartWorkload } from "../../../agent/features/repair/restart-workload.ts";
 import { type Json, type JsonObject, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { at } from "../../contract/kube/objects.ts";
 import { IMAGE } from "../../shared/render/sample.ts";

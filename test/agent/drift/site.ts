@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Kube } from "../../../agent/kube/kube.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import type { JsonObject, KubeObject, ObjectRef } from "../../../shared/kubernetes/kube-object.ts";
 import { type Journal, noJournal } from "../../../shared/ports.ts";
 import { keys, NOW } from "../../support/fleet.ts";

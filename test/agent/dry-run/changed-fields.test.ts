@@ -3,7 +3,7 @@ import {
   changedFields as changedWith,
   declaredFields,
   type ObjectVersions,
-} from "../../../agent/dry-run/changed-fields.ts";
+} from "../../../agent/features/dry-run/changed-fields.ts";
 import type { Json, JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 
 const changedFields = (versions: Omit<ObjectVersions, "takenOver">) => changedWith({ ...versions, takenOver: null });

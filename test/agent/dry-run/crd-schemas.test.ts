@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { crdSchemasOf, schemaProblem } from "../../../agent/dry-run/crd-schemas.ts";
+import { crdSchemasOf, schemaProblem } from "../../../agent/features/dry-run/crd-schemas.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 
 const SCHEMA: JsonObject = {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { buildDiff, type ObjectChange } from "../../../agent/dry-run/diff.ts";
-import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
-import { CHANGE_KINDS, DIFF_MAX_BYTES } from "../../../shared/messages/diff.ts";
+import { buildDiff, type ObjectChange } from "../../../agent/features/dry-run/diff.ts";
+import { stringifySorted } from "../../../shared/contract/documents/canonical-json.ts";
+import { CHANGE_KINDS, DIFF_MAX_BYTES } from "../../../shared/contract/messages/diff.ts";
 import { hashDiff, verifyDiff } from "../../../shared/verify/diff.ts";
 import { anyCharacter, fc } from "../../support/property.ts";
 import { thrownCode } from "../../support/thrown.ts";

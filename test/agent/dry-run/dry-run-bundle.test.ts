@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { type DryRunInput, type DryRunResult, dryRunBundle } from "../../../agent/dry-run/dry-run-bundle.ts";
+import { type DryRunInput, type DryRunResult, dryRunBundle } from "../../../agent/features/dry-run/dry-run-bundle.ts";
 import { type Answer, errorFromAnswer } from "../../../agent/kube/classify-api-error.ts";
 import type { InventoryRow } from "../../../agent/store/store.ts";
 import type { JsonObject, KubeObject, LiveView } from "../../../shared/kubernetes/kube-object.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { isCheckedBy, providedBy } from "../../../agent/dry-run/bundle-provides.ts";
-import { classifyDryRunError } from "../../../agent/dry-run/dry-run-error.ts";
+import { isCheckedBy, providedBy } from "../../../agent/features/dry-run/bundle-provides.ts";
+import { classifyDryRunError } from "../../../agent/features/dry-run/dry-run-error.ts";
 import { KUBE_ERROR_CLASSES, KubeError, type KubeErrorClass } from "../../../agent/kube/kube.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { missingDiskSpace, presentImages } from "../../../agent/dry-run/images.ts";
+import { missingDiskSpace, presentImages } from "../../../agent/features/dry-run/images.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 
 const digest = (char: string) => `sha256:${char.repeat(64)}`;

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { CHANGED_ANNOTATION } from "../../../agent/apply/config-marks.ts";
 import { withUnpinnedImages } from "../../../agent/apply/unpinned-images.ts";
-import { isHarmlessTakeover } from "../../../agent/dry-run/takeover.ts";
+import { isHarmlessTakeover } from "../../../agent/features/dry-run/takeover.ts";
 import { minAgentForKeys } from "../../../cli/build/min-agent.ts";
+import type { DiffEntry } from "../../../shared/contract/messages/diff.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
-import type { DiffEntry } from "../../../shared/messages/diff.ts";
 import { ignoredFieldsOf } from "../../../shared/render/ignored-fields.ts";
 
 const changed = (path: string): DiffEntry => ({ object: "a", action: "change", fields: [{ path }] });

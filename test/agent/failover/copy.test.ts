@@ -3,10 +3,10 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "n
 import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { ContentCopy, type ContentCopyDeps } from "../../../agent/failover/content-copy.ts";
-import { copyServer, type Peer } from "../../../agent/failover/copy-transfer.ts";
-import { CopyKeeper } from "../../../agent/failover/keep-copy.ts";
-import { stateSecret } from "../../../agent/failover/state-secret.ts";
+import { ContentCopy, type ContentCopyDeps } from "../../../agent/features/failover/content-copy.ts";
+import { copyServer, type Peer } from "../../../agent/features/failover/copy-transfer.ts";
+import { CopyKeeper } from "../../../agent/features/failover/keep-copy.ts";
+import { stateSecret } from "../../../agent/features/failover/state-secret.ts";
 import { connect } from "../../../agent/kube/connect.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";

@@ -1,6 +1,6 @@
 import { setImmediate as settle } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { FailoverLease } from "../../../agent/failover/failover-lease.ts";
+import { FailoverLease } from "../../../agent/features/failover/failover-lease.ts";
 import { type Applied, KubeError } from "../../../agent/kube/kube.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { Clock, Random } from "../../../shared/ports.ts";

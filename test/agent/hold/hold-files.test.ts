@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { expect, it } from "vitest";
-import { holdFiles, readHoldRequests, releaseHold, writeHoldRequest } from "../../../agent/hold/hold-files.ts";
+import { holdFiles, readHoldRequests, releaseHold, writeHoldRequest } from "../../../agent/features/hold/hold-files.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { thrownCode } from "../../support/thrown.ts";
 

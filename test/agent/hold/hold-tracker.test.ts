@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { HoldTracker } from "../../../agent/hold/hold-tracker.ts";
+import { HoldTracker } from "../../../agent/features/hold/hold-tracker.ts";
 import type { AgentStore, HoldRequest } from "../../../agent/store/store.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { FakeClock } from "../../support/clock.ts";

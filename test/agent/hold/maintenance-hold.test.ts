@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { countAhead, holdMessage, remainingMs, updateHold } from "../../../agent/hold/maintenance-hold.ts";
+import { countAhead, holdMessage, remainingMs, updateHold } from "../../../agent/features/hold/maintenance-hold.ts";
 import type { HoldRequest, MaintenanceHold } from "../../../agent/store/store.ts";
 import { fc } from "../../support/property.ts";
 

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
 import { Answers } from "../../../agent/hub-link/answers.ts";
-import type { Ask } from "../../../shared/messages/protocol.ts";
+import type { Ask } from "../../../shared/contract/messages/protocol.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { NO_TRUST } from "../../../agent/sources/trust.ts";
 import { openAckProof, requireAssignmentProof } from "../../../hub/messages/hello-proof.ts";
+import type { Hello } from "../../../shared/contract/messages/protocol.ts";
 import { encodeUnsigned } from "../../../shared/crypto/signed-message.ts";
 import { AppError } from "../../../shared/errors.ts";
-import type { Hello } from "../../../shared/messages/protocol.ts";
 import { keys, rootDocument, trustedRoot } from "../../support/fleet.ts";
 import { assignmentSet, BOOT, reportWith, talkingSite, trustUnder } from "./session-site.ts";
 

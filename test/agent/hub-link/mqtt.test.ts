@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import type { Link } from "../../../agent/hub-link/link.ts";
 import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
 import { embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
-import { PACKET_MAX_BYTES } from "../../../shared/messages/protocol.ts";
+import { PACKET_MAX_BYTES } from "../../../shared/contract/messages/protocol.ts";
 import { cable } from "../../contract/bus/cable.ts";
 import { clock, FAST, recordLinkEvents, text } from "../../contract/bus/link-events.ts";
 import { jumpingClock } from "../../support/jumping-clock.ts";

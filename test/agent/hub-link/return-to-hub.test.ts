@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { createWebSocketStream, WebSocketServer } from "ws";
 import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
 import { embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
-import { SITE_ALPN } from "../../../shared/messages/protocol.ts";
+import { SITE_ALPN } from "../../../shared/contract/messages/protocol.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { selfSigned } from "../../../shared/tls/certificate.ts";
 import { recordLinkEvents } from "../../contract/bus/link-events.ts";

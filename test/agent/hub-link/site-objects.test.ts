@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { type ObservedObjects, siteObjects, workloadNamespaces } from "../../../agent/hub-link/site-objects.ts";
-import { type SitePod, siteObjects as schema } from "../../../shared/messages/site-objects.ts";
+import { type SitePod, siteObjects as schema } from "../../../shared/contract/messages/site-objects.ts";
 
 const HEALTHY = { health: "healthy" } as const;
 const NO_PODS = { pods: new Map(), problems: new Map() };

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { type WebSocket, WebSocketServer } from "ws";
 import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
 import { openTransport } from "../../../agent/hub-link/transport.ts";
-import { PACKET_MAX_BYTES } from "../../../shared/messages/protocol.ts";
+import { PACKET_MAX_BYTES } from "../../../shared/contract/messages/protocol.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { FAST, recordLinkEvents } from "../../contract/bus/link-events.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { openMessage } from "../../../hub/messages/open-message.ts";
-import { topicOf } from "../../../shared/messages/protocol.ts";
-import { report } from "../../../shared/messages/report.ts";
+import { topicOf } from "../../../shared/contract/messages/protocol.ts";
+import { report } from "../../../shared/contract/messages/report.ts";
 import { keys } from "../../support/fleet.ts";
 import { talkingSite } from "./session-site.ts";
 

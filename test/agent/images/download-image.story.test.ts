@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type DownloadDeps, downloadImage } from "../../../agent/images/download-image.ts";
-import { ImageStore, nameOf } from "../../../agent/images/image-store.ts";
+import { type DownloadDeps, downloadImage } from "../../../agent/features/images/download-image.ts";
+import { ImageStore, nameOf } from "../../../agent/features/images/image-store.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { imagePath } from "../../../shared/images/image-layout.ts";
 import { DELTA_MAGIC, SEGMENT_BYTES, segmentHeader } from "../../../shared/images/layer-delta.ts";
@@ -238,8 +238,8 @@ describe("an update", () => {
     const script = `
       import fs from "node:fs";
       import { syncBuiltinESMExports } from "node:module";
-      import { downloadImage } from ${from("agent/images/download-image.ts")};
-      import { ImageStore } from ${from("agent/images/image-store.ts")};
+      import { downloadImage } from ${from("agent/features/images/download-image.ts")};
+      import { ImageStore } from ${from("agent/features/images/image-store.ts")};
       import { directorySource } from ${from("shared/source/directory.ts")};
       const [mirror, folder, key] = ${JSON.stringify([mirror, store.folder, keyOf(image)])};
       const handle = await fs.promises.open(mirror + "/index.zst");

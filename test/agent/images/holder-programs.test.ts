@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { holderPrograms } from "../../../agent/images/holder-programs.ts";
+import { holderPrograms } from "../../../agent/features/images/holder-programs.ts";
 import { waitFor } from "../../support/wait.ts";
 
 const QEMU = "/usr/bin/qemu-aarch64-static";

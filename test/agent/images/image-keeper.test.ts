@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { isBallast } from "../../../agent/images/ballast-pod.ts";
-import type { ImageRequest } from "../../../agent/images/image-downloader.ts";
-import { ImageKeeper, type ImageKeeperDeps, type WantedImages } from "../../../agent/images/image-keeper.ts";
-import type { MirroredImage } from "../../../agent/images/image-state.ts";
-import { neededImages } from "../../../agent/images/needed-images.ts";
-import type { RegistryAnswer } from "../../../agent/images/registry-probe.ts";
+import { isBallast } from "../../../agent/features/images/ballast-pod.ts";
+import type { ImageRequest } from "../../../agent/features/images/image-downloader.ts";
+import { ImageKeeper, type ImageKeeperDeps, type WantedImages } from "../../../agent/features/images/image-keeper.ts";
+import type { MirroredImage } from "../../../agent/features/images/image-state.ts";
+import { neededImages } from "../../../agent/features/images/needed-images.ts";
+import type { RegistryAnswer } from "../../../agent/features/images/registry-probe.ts";
 import { KubeError } from "../../../agent/kube/kube.ts";
 import { MIRROR_ANNOTATION } from "../../../agent/observe/nodes.ts";
 import { formatLayerSizes, layerSizes, sizeKey } from "../../../shared/images/image-sizes.ts";

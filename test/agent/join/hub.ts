@@ -1,11 +1,11 @@
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { onTestFinished } from "vitest";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
+import type { JoinStatement } from "../../../shared/contract/messages/join.ts";
+import { toRelay } from "../../../shared/contract/messages/relayed-documents.ts";
 import { joinToken, openJoinRequest } from "../../../shared/crypto/join-secret.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import type { JoinStatement } from "../../../shared/messages/join.ts";
-import { toRelay } from "../../../shared/messages/relayed-documents.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";
 import { signedRoot, signedSite } from "../../support/fleet.ts";
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { logSourceOf } from "../../../agent/logs/log-source.ts";
-import { readLogs } from "../../../agent/logs/read-logs.ts";
+import { logSourceOf } from "../../../agent/features/logs/log-source.ts";
+import { readLogs } from "../../../agent/features/logs/read-logs.ts";
+import { LOGS_MAX_BYTES, type LogQuery, siteLogs } from "../../../shared/contract/messages/site-logs.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
-import { LOGS_MAX_BYTES, type LogQuery, siteLogs } from "../../../shared/messages/site-logs.ts";
 import { IMAGE } from "../../shared/render/sample.ts";
 import { deployment, labSite, runningBundles } from "../reconcile/lab-site.ts";
 

@@ -2,9 +2,9 @@ import { setImmediate as turn } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { parseHistory, type SettingsHistory } from "../../../agent/network/settings-history.ts";
 import { SettingsTrial } from "../../../agent/network/settings-trial.ts";
-import { NETWORK_BUNDLE } from "../../../shared/documents/network-settings.ts";
-import { withSecrets } from "../../../shared/documents/site-secrets.ts";
-import type { SettingsReport } from "../../../shared/messages/site-network.ts";
+import { NETWORK_BUNDLE } from "../../../shared/contract/documents/network-settings.ts";
+import { withSecrets } from "../../../shared/contract/documents/site-secrets.ts";
+import type { SettingsReport } from "../../../shared/contract/messages/site-network.ts";
 import { FakeClock, seeded } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";
 

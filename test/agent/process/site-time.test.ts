@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
 import { recordClockChange, startedMessage } from "../../../agent/process/site-time.ts";
-import type { NewEvent } from "../../../shared/messages/event.ts";
+import type { NewEvent } from "../../../shared/contract/messages/event.ts";
 import { FakeClock } from "../../support/clock.ts";
 
 const NOT_SYNCED = /the clock is not known to be synced: .*`after`.* do not start/;

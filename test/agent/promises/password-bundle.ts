@@ -1,7 +1,7 @@
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
+import { withSecrets } from "../../../shared/contract/documents/site-secrets.ts";
 import { sealValue } from "../../../shared/crypto/sealed-value.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import { withSecrets } from "../../../shared/documents/site-secrets.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { RERUN_ANNOTATION } from "../../../shared/render/job-reruns.ts";
 import { IMAGE } from "../../shared/render/sample.ts";

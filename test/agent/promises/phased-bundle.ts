@@ -1,4 +1,4 @@
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { IMAGE } from "../../shared/render/sample.ts";
 

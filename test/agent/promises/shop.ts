@@ -1,10 +1,10 @@
 import { setImmediate as tick } from "node:timers/promises";
 import type { AgentStore } from "../../../agent/store/store.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
+import type { Assignment } from "../../../shared/contract/messages/assignment.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
-import type { Assignment } from "../../../shared/messages/assignment.ts";
 import { kindNamed } from "../../lab/kube/catalog.ts";
 import { isDeleting } from "../../lab/kube/deletion.ts";
 import { isLost, phaseOf } from "../../lab/kube/pods.ts";

@@ -1,5 +1,5 @@
 import { onTestFinished } from "vitest";
-import type { Assignment } from "../../../shared/messages/assignment.ts";
+import type { Assignment } from "../../../shared/contract/messages/assignment.ts";
 import { JumpingClock } from "../../support/clock.ts";
 import { waitFor, waitUntil } from "../../support/wait.ts";
 import { assignmentSet } from "../hub-link/session-site.ts";

@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import { expect, test } from "vitest";
 import { podToAsk } from "../../../agent/reconcile/check-health.ts";
-import type { HealthCheck } from "../../../shared/documents/health-check.ts";
+import type { HealthCheck } from "../../../shared/contract/documents/health-check.ts";
 import { rendered } from "../../shared/render/sample.ts";
 import { application, serviceFor } from "../checks/application.ts";
 import { deployment, labSite } from "./lab-site.ts";

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { cycleInputsKey } from "../../../agent/reconcile/cycle-inputs.ts";
-import { HEAD_NAMESPACE } from "../../../shared/documents/fleet-head.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import type { AssignmentSet } from "../../../shared/messages/assignment.ts";
+import { HEAD_NAMESPACE } from "../../../shared/contract/documents/fleet-head.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import type { AssignmentSet } from "../../../shared/contract/messages/assignment.ts";
 import { keys, NOW, rootDocument, sign, signedBundle, signedRoot } from "../../support/fleet.ts";
 import { pullingSite } from "../sources/site.ts";
 

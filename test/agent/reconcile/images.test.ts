@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { ImageLoop } from "../../../agent/images/image-loop.ts";
-import { type ImageState, PRESENT } from "../../../agent/images/image-state.ts";
+import { ImageLoop } from "../../../agent/features/images/image-loop.ts";
+import { type ImageState, PRESENT } from "../../../agent/features/images/image-state.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { deployment, labSite } from "./lab-site.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { WantedImages } from "../../../agent/images/image-keeper.ts";
-import { type ImageState, PRESENT } from "../../../agent/images/image-state.ts";
+import type { WantedImages } from "../../../agent/features/images/image-keeper.ts";
+import { type ImageState, PRESENT } from "../../../agent/features/images/image-state.ts";
 import { assignedLoop } from "./assigned-loop.ts";
 import { deployment, labSite } from "./lab-site.ts";
 

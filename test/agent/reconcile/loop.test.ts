@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Assignment } from "../../../shared/messages/assignment.ts";
+import type { Assignment } from "../../../shared/contract/messages/assignment.ts";
 import { type AttackedSite, attackedSite, runningSite, until, v } from "../../attacks/site.ts";
 import {
   configMap,

@@ -1,8 +1,8 @@
 import { expect, test, vi } from "vitest";
 import { errorFromStatus } from "../../../agent/kube/classify-api-error.ts";
+import { describeLoss } from "../../../shared/contract/messages/losses.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { describeLoss } from "../../../shared/messages/losses.ts";
 import type { RenderedBundle } from "../../../shared/render/render.ts";
 import { IMAGE } from "../../shared/render/sample.ts";
 import { rootDocument } from "../../support/fleet.ts";

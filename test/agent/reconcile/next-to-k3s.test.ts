@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { expect, it } from "vitest";
-import { dryRunBundle } from "../../../agent/dry-run/dry-run-bundle.ts";
+import { dryRunBundle } from "../../../agent/features/dry-run/dry-run-bundle.ts";
 import type { BundleState, Takeover } from "../../../agent/store/store.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { IMAGE } from "../../shared/render/sample.ts";

@@ -3,7 +3,7 @@
  * version. They run on the API server of the lab and on a real one.
  */
 import { expect } from "vitest";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import {
   type JsonObject,
   type KubeObject,

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import type { JsonObject, KubeObject, ObjectRef } from "../../../shared/kubernetes/kube-object.ts";
 import { objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { IMAGE } from "../../shared/render/sample.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import type { Assignment } from "../../../shared/contract/messages/assignment.ts";
 import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";
-import type { Assignment } from "../../../shared/messages/assignment.ts";
 import { BUNDLE_LABEL } from "../../../shared/render/render.ts";
 import { type AttackedSite, attackedSite, until } from "../../attacks/site.ts";
 import { ask } from "../../lab/demo/cluster.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { configMap } from "../../support/fleet.ts";
 import { deployment, labSite } from "./lab-site.ts";
 

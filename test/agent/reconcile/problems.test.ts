@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { UnnumberedReport } from "../../../agent/hub-link/report.ts";
-import { validate } from "../../../shared/documents/validate.ts";
-import { isHealthy, report } from "../../../shared/messages/report.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
+import { isHealthy, report } from "../../../shared/contract/messages/report.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { waitFor } from "../../support/wait.ts";

@@ -5,12 +5,12 @@ import type { DecisionContext } from "../../../agent/reconcile/bundle-resolver.t
 import { newCounters } from "../../../agent/status/counters.ts";
 import type { AgentStore, BundleState } from "../../../agent/store/store.ts";
 import { newTrialState, type TrialState } from "../../../agent/target/trial-state.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import type { VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
+import type { Assignment } from "../../../shared/contract/messages/assignment.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import type { VersionOrder } from "../../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
-import type { Assignment } from "../../../shared/messages/assignment.ts";
 import type { Clock, Journal } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { DIGEST } from "../../shared/render/sample.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { fc, unbiasedSample } from "../../support/property.ts";
 import { deployment, labSite } from "./lab-site.ts";

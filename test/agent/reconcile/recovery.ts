@@ -1,7 +1,7 @@
 import { expect } from "vitest";
-import { dryRunBundle } from "../../../agent/dry-run/dry-run-bundle.ts";
+import { dryRunBundle } from "../../../agent/features/dry-run/dry-run-bundle.ts";
 import { describeWaiting } from "../../../agent/plan/apply-plan.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import {
   type JsonObject,
   type KubeObject,

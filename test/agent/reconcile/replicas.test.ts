@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { type JsonObject, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { Client } from "../../lab/kube/client.ts";
 import { IMAGE } from "../../shared/render/sample.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { neededRecords } from "../../../agent/sources/needed-content.ts";
+import { withSecrets } from "../../../shared/contract/documents/site-secrets.ts";
 import { ageIdentityFrom } from "../../../shared/crypto/age-key.ts";
 import { sealValue, type ValuePlace } from "../../../shared/crypto/sealed-value.ts";
-import { withSecrets } from "../../../shared/documents/site-secrets.ts";
 import { type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { RERUN_ANNOTATION } from "../../../shared/render/job-reruns.ts";
 import { IMAGE } from "../../shared/render/sample.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { buildReport } from "../../../agent/hub-link/report.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
-import { isHealthy } from "../../../shared/messages/report.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
+import { isHealthy } from "../../../shared/contract/messages/report.ts";
 import { configMap, NOW } from "../../support/fleet.ts";
 import { labSite } from "./lab-site.ts";
 

@@ -1,6 +1,6 @@
 /** A rollback and a revert end in the same state. These scripts also run on a real API server. */
 import { expect } from "vitest";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { type JsonObject, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment } from "./lab-site.ts";
 import { gone, map, type OrderSite, type Stage, uidOf } from "./order.ts";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { decryptSops } from "../../../agent/secrets/sops.ts";
+import { decryptSops } from "../../../agent/features/secrets/sops.ts";
 import { generateAgeIdentity, parseAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { AppError, formatError } from "../../../shared/errors.ts";
 import { isJsonObject, type Json, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";

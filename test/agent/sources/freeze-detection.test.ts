@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { staleSince } from "../../../agent/sources/freeze-detection.ts";
-import { HEAD_NAMESPACE } from "../../../shared/documents/fleet-head.ts";
-import type { VersionOrder } from "../../../shared/documents/schema-types.ts";
+import { HEAD_NAMESPACE } from "../../../shared/contract/documents/fleet-head.ts";
+import type { VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
 import { configMap, keys, NOW, rootDocument, sign, signedBundle, signedRoot } from "../../support/fleet.ts";
 import { pullingSite } from "./site.ts";
 

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { loadTrust } from "../../../agent/sources/trust.ts";
-import { HEAD_NAMESPACE } from "../../../shared/documents/fleet-head.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { HEAD_NAMESPACE } from "../../../shared/contract/documents/fleet-head.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { configMap, keys, NOW, rootDocument, sign, signedBundle, signedRoot, signedSite } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";

@@ -1,8 +1,8 @@
 import { acceptNewRoots } from "../../../agent/sources/accept-trust.ts";
 import { pull } from "../../../agent/sources/pull.ts";
 import { NO_TRUST, type SiteIdentity, type Trust } from "../../../agent/sources/trust.ts";
+import { type SiteEvent } from "../../../shared/contract/messages/event.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { type SiteEvent } from "../../../shared/messages/event.ts";
 import type { Journal, SignedDocument } from "../../../shared/ports.ts";
 import { recordBranch, type Source } from "../../../shared/source/source.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type DescribedVersion, describeChanges } from "../../../agent/status/describe-changes.ts";
 import { updateName } from "../../../agent/status/status.ts";
 import { ownerBlock, ownerWindow } from "../../../agent/target/owner-rules.ts";
-import { describeBlocked } from "../../../shared/messages/blocked.ts";
+import { describeBlocked } from "../../../shared/contract/messages/blocked.ts";
 
 const v = (minor: number, more: object = {}): DescribedVersion => ({
   version: `1.${minor}.0`,

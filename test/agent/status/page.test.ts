@@ -5,8 +5,8 @@ import { renderPage } from "../../../agent/status/page.ts";
 import { headlineOf } from "../../../agent/status/plain-facts.ts";
 import { isAtRest } from "../../../agent/status/status.ts";
 import { resultText, statusText } from "../../../agent/status/text.ts";
+import { describeBlocked, RUNNING_NOT_ON_DISK } from "../../../shared/contract/messages/blocked.ts";
 import { formatDuration } from "../../../shared/format-duration.ts";
-import { describeBlocked, RUNNING_NOT_ON_DISK } from "../../../shared/messages/blocked.ts";
 import { bundleAt, SCENES, siteAt } from "./sample.ts";
 
 const page = (name: keyof typeof SCENES) => renderPage(SCENES[name] ?? siteAt());

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { buildStatus, type RunningAgent } from "../../../agent/status/build-status.ts";
 import { plainFacts } from "../../../agent/status/plain-facts.ts";
 import type { BundleState } from "../../../agent/store/store.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 
 const RUNNING = { version: "1.1.0", digest: "a".repeat(64) };

@@ -4,7 +4,7 @@ import type { BundleState, Revision, VersionMarks } from "../../../agent/store/s
 import { commit, giveUp, isSameRevision, startUpdate, startVerifying } from "../../../agent/target/bundle-state.ts";
 import { decide } from "../../../agent/target/decide.ts";
 import { checkDowngrade } from "../../../agent/target/refuse-downgrade.ts";
-import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
+import { compareVersionOrder, type VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
 import { fc } from "../../support/property.ts";
 import { assignmentOf, attemptOf, SINCE, siteAt, version } from "./sample.ts";
 

@@ -6,7 +6,7 @@ import {
   type PreparationDecision,
   type PrepareInput,
 } from "../../../agent/target/decide-preparation.ts";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { readYaml } from "../../../shared/yaml/read-yaml.ts";
 import { assignmentOf, DISKS, holdOf, marksOf, NOW, onDisk, siteAt, version } from "./sample.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { Approval } from "../../../agent/hold/approvals.ts";
+import type { Approval } from "../../../agent/features/hold/approvals.ts";
 import type { BundleState, Revision } from "../../../agent/store/store.ts";
 import {
   type Candidate,

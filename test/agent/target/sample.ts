@@ -1,9 +1,9 @@
 import type { BundleState, MaintenanceHold, Revision, VersionMarks } from "../../../agent/store/store.ts";
 import type { DecisionInput, UpdateProgress } from "../../../agent/target/decide.ts";
 import { fromAdoption, fromAssignment, type VersionOnDisk } from "../../../agent/target/desired-state.ts";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
-import type { Assignment } from "../../../shared/messages/assignment.ts";
-import { REPORTED_STATES } from "../../../shared/messages/report.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
+import type { Assignment } from "../../../shared/contract/messages/assignment.ts";
+import { REPORTED_STATES } from "../../../shared/contract/messages/report.ts";
 
 /** Parses the short notation of `test/golden/target`. */
 

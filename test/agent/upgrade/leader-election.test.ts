@@ -1,11 +1,16 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import {
+  ACTING_LEASE,
+  readActingLease,
+  roleOf,
+  writeActingLease,
+} from "../../../agent/features/upgrade/acting-lease.ts";
+import { LeaderElection } from "../../../agent/features/upgrade/leader-election.ts";
 import { connect } from "../../../agent/kube/connect.ts";
 import type { Kube } from "../../../agent/kube/kube.ts";
 import { newTrialState } from "../../../agent/target/trial-state.ts";
-import { ACTING_LEASE, readActingLease, roleOf, writeActingLease } from "../../../agent/upgrade/acting-lease.ts";
-import { LeaderElection } from "../../../agent/upgrade/leader-election.ts";
 import { agentDeployment, agentDeploymentRef } from "../../../shared/kubernetes/agent-deployment.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";

@@ -10,9 +10,9 @@ import type { Duplex } from "node:stream";
 import { setTimeout } from "node:timers/promises";
 import { connect, createSecureContext } from "node:tls";
 import { createWebSocketStream, WebSocket } from "ws";
+import { FILES_HEADER } from "../../../shared/contract/messages/mirror-file.ts";
+import { WEB_SOCKET_ALPN } from "../../../shared/contract/messages/protocol.ts";
 import { challengeNonce } from "../../../shared/crypto/site-login.ts";
-import { FILES_HEADER } from "../../../shared/messages/mirror-file.ts";
-import { WEB_SOCKET_ALPN } from "../../../shared/messages/protocol.ts";
 import { fileId, mirrorPath } from "../../../shared/source/mirror-layout.ts";
 import type { FleetSite, SiteMirror } from "./site.ts";
 

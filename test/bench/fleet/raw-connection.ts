@@ -1,8 +1,8 @@
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Connection, ConnectionEvents } from "../../../agent/hub-link/reconnect.ts";
+import { topicOf } from "../../../shared/contract/messages/protocol.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { topicOf } from "../../../shared/messages/protocol.ts";
 import { CONNACK, connectPacket, PUBACK, publishPacket, SUBACK, subscribePacket } from "../../hub/broker/raw.ts";
 import { FLEET } from "./site.ts";
 

@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { parse } from "yaml";
-import type { FleetView, RolloutList } from "../../../shared/api/fleet.ts";
+import type { FleetView, RolloutList } from "../../../shared/contract/api/fleet.ts";
 import { PostgresServer } from "../../contract/store/postgres-server.ts";
 import { type Program, startProgram } from "../../lab/demo/program.ts";
 import { type RunningFleet, savedFleet } from "../../lab/demo/simulated-fleet.ts";

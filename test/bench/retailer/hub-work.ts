@@ -4,7 +4,7 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
-import type { BundleList } from "../../../shared/api/bundle.ts";
+import type { BundleList } from "../../../shared/contract/api/bundle.ts";
 import type { PostgresServer } from "../../contract/store/postgres-server.ts";
 import type { RunningFleet } from "../../lab/demo/simulated-fleet.ts";
 import type { SimulatedSite } from "../../lab/demo/simulated-site.ts";

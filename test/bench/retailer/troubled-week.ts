@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import Sqlite from "better-sqlite3";
 import type { Span, TroubleRecord } from "../../../hub/fleet/site.ts";
-import type { RolloutList } from "../../../shared/api/fleet.ts";
+import type { RolloutList } from "../../../shared/contract/api/fleet.ts";
 import { DAY_MS, HOUR_MS } from "../../hub/crashes/crash-diary.ts";
 import { BUNDLES } from "../../lab/demo/retailer.ts";
 import type { RunningFleet } from "../../lab/demo/simulated-fleet.ts";

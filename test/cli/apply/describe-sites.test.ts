@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { diffAtSites } from "../../../cli/apply/describe-sites.ts";
 import type { BundleVersion } from "../../../cli/inspect/diff-bundles.ts";
-import type { VariableValues } from "../../../shared/documents/schema-types.ts";
+import type { VariableValues } from "../../../shared/contract/documents/schema-types.ts";
 import { signedBundle } from "../../support/fleet.ts";
 
 const MANIFEST = JSON.parse(String(Buffer.from(signedBundle().document.body)));

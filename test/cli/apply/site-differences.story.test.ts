@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import { siteDifferences, type Wanted } from "../../../cli/apply/site-differences.ts";
 import type { PublishedVersion } from "../../../cli/git/bundle-history.ts";
 import { rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
-import type { SiteRow } from "../../../shared/api/site.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import type { SiteRow } from "../../../shared/contract/api/site.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
 import { BY_ADA, ShopLab, SOAKING } from "../../hub/views/shop-lab.ts";
 
 /** Compares the sites with the files that the hub has read, or with another `version` in them. */

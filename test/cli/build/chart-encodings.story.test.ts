@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { withSecrets } from "../../../shared/documents/site-secrets.ts";
+import { withSecrets } from "../../../shared/contract/documents/site-secrets.ts";
 import { type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { refusal, rendered } from "../../shared/render/sample.ts";
 import { siteDocument } from "../../support/fleet.ts";

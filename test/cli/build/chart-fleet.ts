@@ -4,7 +4,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, vi } from "vitest";
 import { findTool } from "../../../cli/build/content/run-tool.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { pathWithBuiltTools } from "../../k8s/build-tools.ts";
 import { type FleetFixture, fleetFixture, ROOT_YAML, SITE_YAML } from "../fleet-fixture.ts";

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { decryptSops } from "../../../agent/secrets/sops.ts";
+import { decryptSops } from "../../../agent/features/secrets/sops.ts";
 import { parseAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { examplesOf } from "../../support/doc-examples.ts";

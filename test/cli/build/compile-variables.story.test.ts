@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { compileVariables, type FieldType } from "../../../cli/build/compile-variables.ts";
 import { readManifests } from "../../../cli/build/content/manifests.ts";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
-import type { VariableDeclaration } from "../../../shared/documents/variable.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import type { VariableDeclaration } from "../../../shared/contract/documents/variable.ts";
 import { type Json, type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { BUNDLE_LABEL } from "../../../shared/render/render.ts";
 import { substitute } from "../../../shared/render/substitute.ts";

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { healthCheckErrors } from "../../../cli/build/checks/health-checks.ts";
-import { lookBackMs } from "../../../shared/documents/health-check.ts";
+import { lookBackMs } from "../../../shared/contract/documents/health-check.ts";
 import { helmChart } from "../../agent/reconcile/next-to-k3s.ts";
 import { BUNDLE_YAML, type FleetFixture, fleetFixture } from "../fleet-fixture.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { neededRights } from "../../../cli/build/checks/needed-rights.ts";
-import type { Delegation } from "../../../shared/documents/root.ts";
+import type { Delegation } from "../../../shared/contract/documents/root.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 
 const PRESENT: Delegation = {

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { readBundleSource } from "../../../cli/build/bundle-source.ts";
 import { refuseRequirementCycle } from "../../../cli/build/checks/requirements.ts";
 import type { BundleHistory } from "../../../cli/git/bundle-history.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { BUNDLE_YAML, type FleetFixture, fleetFixture, TILL_YAML } from "../fleet-fixture.ts";
 
 let fleet: FleetFixture;

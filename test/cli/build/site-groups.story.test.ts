@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { siteGroups } from "../../../cli/build/content/site-groups.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { type LabelSelector, type Labels, labelSelector } from "../../../shared/documents/schema-types.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { type LabelSelector, type Labels, labelSelector } from "../../../shared/contract/documents/schema-types.ts";
 
 const SELECTORS: LabelSelector[] = [
   {},

@@ -1,7 +1,7 @@
 /** In these cases, a bundle could differ from the cluster although both renderings are the same. */
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { limitWarnings } from "../../../cli/import/next-steps.ts";
+import { limitWarnings } from "../../../cli/features/import/next-steps.ts";
 import { chartYaml } from "../build/chart-fleet.ts";
 import {
   application,

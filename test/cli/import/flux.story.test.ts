@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { envsubst } from "../../../cli/import/flux/envsubst.ts";
+import { envsubst } from "../../../cli/features/import/flux/envsubst.ts";
 import { chartYaml, DIGEST } from "../build/chart-fleet.ts";
 import { startChartServer } from "../build/chart-server.ts";
 import {

@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
 import { seeded } from "../../support/clock.ts";
 import { DIGEST } from "../build/chart-fleet.ts";
 import { startChartServer } from "../build/chart-server.ts";

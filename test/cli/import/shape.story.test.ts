@@ -4,7 +4,7 @@ import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
 import { Undo } from "../../lab/demo/undo.ts";
 import { PREVIOUS_RELEASE } from "../../lab/released/stored-fleet.ts";
 import { blockOf } from "../../support/page-blocks.ts";

@@ -3,13 +3,13 @@ import { type AcceptOptions, exitCodeOf, planAccept } from "../../../cli/join/ac
 import { candidateByWords, candidatesOfBatch } from "../../../cli/join/candidates.ts";
 import type { ListedRequest } from "../../../cli/join/check-requests.ts";
 import type { JoinBatch } from "../../../cli/join/join-files.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
+import type { JoinStatement } from "../../../shared/contract/messages/join.ts";
 import { generateAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { joinRequestFor } from "../../../shared/crypto/join-secret.ts";
 import { joinWords } from "../../../shared/crypto/join-words.ts";
 import { ed25519FromSeed } from "../../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey, type PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import type { JoinStatement } from "../../../shared/messages/join.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 
 const ROOT = "ab".repeat(32);

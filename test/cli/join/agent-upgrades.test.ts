@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { upgradeProblem } from "../../../cli/join/root-for-joins.ts";
-import type { RootDocument } from "../../../shared/documents/root.ts";
+import type { RootDocument } from "../../../shared/contract/documents/root.ts";
 
 const delegation = {
   pattern: "agent",

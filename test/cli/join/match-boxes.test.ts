@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type JoiningBox, matchBoxes } from "../../../cli/join/match-boxes.ts";
 import type { ListedSite } from "../../../cli/join/site-list.ts";
-import type { JoinStatement } from "../../../shared/messages/join.ts";
+import type { JoinStatement } from "../../../shared/contract/messages/join.ts";
 
 const row = (site: string, changes: Partial<ListedSite> = {}): ListedSite => {
   return { site, bundles: ["pos"], groups: [], labels: {}, ...changes };

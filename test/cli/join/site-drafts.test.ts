@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { draftOf, reachedFloors } from "../../../cli/join/site-drafts.ts";
 import { updateDraft } from "../../../cli/sign/sign-sites.ts";
 import { draftRecord } from "../../../cli/sign/write-site-records.ts";
-import type { FleetExport } from "../../../shared/api/fleet-export.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import type { FleetExport } from "../../../shared/contract/api/fleet-export.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
 import { CREATED, keys, line, rootDocument } from "../../support/fleet.ts";
 
 const record: SiteRecord = {

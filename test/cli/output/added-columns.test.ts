@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ADDED_COLUMNS } from "../../../cli/output/added-columns.ts";
-import { eventView, rolloutView, runView } from "../../../shared/api/fleet.ts";
-import { rolloutDetails } from "../../../shared/api/rollout.ts";
-import { siteDetails } from "../../../shared/api/site.ts";
+import { eventView, rolloutView, runView } from "../../../shared/contract/api/fleet.ts";
+import { rolloutDetails } from "../../../shared/contract/api/rollout.ts";
+import { siteDetails } from "../../../shared/contract/api/site.ts";
 import { dataFormat } from "../../../shared/output/formats.ts";
 
 /**

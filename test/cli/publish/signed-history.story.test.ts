@@ -1,8 +1,8 @@
 /** Anyone who can push to a bundle's branch can add any commit. */
 import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { commitFiles } from "../../lab/git/repository.ts";
 import { BUNDLE_YAML, buildAndSign, type FleetFixture, fleetFixture } from "../fleet-fixture.ts";
 

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
 import { findTool } from "../../../cli/build/content/run-tool.ts";
 import { runSkerry } from "../../../cli/program.ts";
-import type { RootDocument } from "../../../shared/documents/root.ts";
+import type { RootDocument } from "../../../shared/contract/documents/root.ts";
 import { pathWithBuiltTools } from "../../k8s/build-tools.ts";
 import { createRepository } from "../../lab/git/repository.ts";
 import { ROOT_YAML, TILL_YAML } from "../fleet-fixture.ts";

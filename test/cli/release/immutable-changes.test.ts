@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { immutableChanges } from "../../../cli/release/checks/immutable-changes.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment } from "../../agent/reconcile/lab-site.ts";
 import { statefulSet, volumes } from "../../agent/reconcile/recovery.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { commitFiles } from "../../lab/git/repository.ts";
 import { TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, addSites, ONE_SIGNER, preparedFleet, type ReleaseFleet, SIGNAGE_YAML } from "./release-fleet.ts";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { openRepository } from "../../../cli/git/repository.ts";
 import { findVersion } from "../../../cli/inspect/versions.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { BUNDLE_YAML, ROOT_YAML, TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, addSites, BOB, ONE_SIGNER, type ReleaseFleet, releaseFleet, SIGNAGE_YAML } from "./release-fleet.ts";
 

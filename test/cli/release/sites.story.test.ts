@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
 import { BUNDLE_YAML, ROOT_YAML, TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, addSites, BOB, type ReleaseFleet, releaseFleet, SIGNAGE_YAML } from "./release-fleet.ts";

@@ -1,6 +1,6 @@
 import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { parseValue, parseValueList } from "../../../cli/secrets/read-input.ts";
+import { parseValue, parseValueList } from "../../../cli/features/secrets/read-input.ts";
 import { readHiddenLine } from "../../../shared/process/hidden-prompt.ts";
 
 const PEM = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";

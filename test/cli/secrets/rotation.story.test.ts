@@ -1,11 +1,11 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { decryptEntry } from "../../../cli/secrets/entry-content.ts";
-import { VALUES_PATH, type ValuesFile } from "../../../cli/secrets/values-file.ts";
+import { decryptEntry } from "../../../cli/features/secrets/entry-content.ts";
+import { VALUES_PATH, type ValuesFile } from "../../../cli/features/secrets/values-file.ts";
+import { sealedValuesOf } from "../../../shared/contract/documents/site-secrets.ts";
 import { parseAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { openValue } from "../../../shared/crypto/sealed-value.ts";
-import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
 import { rollingHub } from "../../hub/http/hub.ts";
 import { serveApi } from "../../hub/http/serve.ts";
 import { memberOf, reportOf, withReport } from "../../hub/rollout/samples.ts";

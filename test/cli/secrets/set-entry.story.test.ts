@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { decryptEntry, type EntryContent } from "../../../cli/secrets/entry-content.ts";
-import { setEntry } from "../../../cli/secrets/set-entry.ts";
-import { type Entry, entriesFor, type ValuesFile } from "../../../cli/secrets/values-file.ts";
+import { decryptEntry, type EntryContent } from "../../../cli/features/secrets/entry-content.ts";
+import { setEntry } from "../../../cli/features/secrets/set-entry.ts";
+import { type Entry, entriesFor, type ValuesFile } from "../../../cli/features/secrets/values-file.ts";
 import { generateAgeIdentity } from "../../../shared/crypto/age-key.ts";
 
 const KEY = generateAgeIdentity();

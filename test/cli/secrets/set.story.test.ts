@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parse as parseCsv } from "csv-parse/sync";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parse as parseYaml } from "yaml";
-import { recordFloor } from "../../../shared/documents/site-secrets.ts";
+import { recordFloor } from "../../../shared/contract/documents/site-secrets.ts";
 import { boxOf } from "../../support/fleet.ts";
 import { BUNDLE_YAML, ROOT_YAML } from "../fleet-fixture.ts";
 import { ADA, BOB } from "../release/release-fleet.ts";

@@ -1,14 +1,14 @@
 /** A team that can push, and has no key of the role `site`. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { encryptEntry } from "../../../cli/secrets/entry-content.ts";
-import { VALUES_NAMESPACE, VALUES_PATH, type ValuesFile } from "../../../cli/secrets/values-file.ts";
+import { encryptEntry } from "../../../cli/features/secrets/entry-content.ts";
+import { VALUES_NAMESPACE, VALUES_PATH, type ValuesFile } from "../../../cli/features/secrets/values-file.ts";
 import { signSsh } from "../../../cli/sign/sign-ssh.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
+import { withSecrets } from "../../../shared/contract/documents/site-secrets.ts";
 import { sealValue } from "../../../shared/crypto/sealed-value.ts";
 import { parsePrivateKey } from "../../../shared/crypto/ssh-private-key.ts";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import { withSecrets } from "../../../shared/documents/site-secrets.ts";
 import { boxOf } from "../../support/fleet.ts";
 import { ADA, BOB, ONE_SIGNER, type ReleaseFleet } from "../release/release-fleet.ts";
 import { operator, SET, secretFleet } from "./secret-fleet.ts";

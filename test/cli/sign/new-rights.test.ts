@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { rbacFor } from "../../../agent/rights/rbac-rules.ts";
 import { describeNewRights } from "../../../cli/sign/new-rights.ts";
-import type { Delegation, RootDocument } from "../../../shared/documents/root.ts";
+import type { Delegation, RootDocument } from "../../../shared/contract/documents/root.ts";
 import { rootDocument } from "../../support/fleet.ts";
 import { fleetFixture, ROOT_YAML } from "../fleet-fixture.ts";
 

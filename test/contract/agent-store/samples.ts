@@ -6,8 +6,8 @@ import type {
   StoredRecord,
   StoredVersion,
 } from "../../../agent/store/store.ts";
+import type { NewEvent } from "../../../shared/contract/messages/event.ts";
 import type { ObjectRef } from "../../../shared/kubernetes/kube-object.ts";
-import type { NewEvent } from "../../../shared/messages/event.ts";
 import type { SignedDocument } from "../../../shared/ports.ts";
 
 export function signed(text: string): SignedDocument {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { PACKET_MAX_BYTES } from "../../../shared/messages/protocol.ts";
+import { PACKET_MAX_BYTES } from "../../../shared/contract/messages/protocol.ts";
 import { waitFor } from "../../support/wait.ts";
 import { text } from "./link-events.ts";
 import { type BusLab, busStage } from "./stage.ts";

@@ -1,8 +1,8 @@
 /** A published mirror over an expensive and unreliable connection. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { changedFiles, readDeltaFiles, readDeltaManifest } from "../../../shared/source/bundle-delta.ts";
 import { httpMirrorSource } from "../../../shared/source/http-mirror.ts";

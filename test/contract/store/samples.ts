@@ -1,4 +1,4 @@
-import type { BundleCrashes } from "../../../hub/crashes/crash-entry.ts";
+import type { BundleCrashes } from "../../../hub/features/crashes/crash-entry.ts";
 import { newSite } from "../../../hub/fleet/apply-message.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";
@@ -11,8 +11,8 @@ import type { StoredRun } from "../../../hub/rollout/model/stored-run.ts";
 import type { AlertState } from "../../../hub/store/alert-state.ts";
 import type { Batch, CommitStatus, Notice, SiteAssignment, StoredRecord } from "../../../hub/store/store.ts";
 import type { AuditEntry } from "../../../shared/audit/entry.ts";
-import { type SiteOutcome, withRolloutDefaults } from "../../../shared/documents/rollout.ts";
-import type { SiteEvent } from "../../../shared/messages/event.ts";
+import { type SiteOutcome, withRolloutDefaults } from "../../../shared/contract/documents/rollout.ts";
+import type { SiteEvent } from "../../../shared/contract/messages/event.ts";
 import type { SignedDocument } from "../../../shared/ports.ts";
 
 const AT = "2026-11-02T08:00:00Z";

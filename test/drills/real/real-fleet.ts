@@ -1,6 +1,6 @@
 import { connect } from "../../../agent/kube/connect.ts";
 import type { Kube } from "../../../agent/kube/kube.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { groupKindOf, type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { startControlPlane } from "../../k8s/cluster.ts";
 import { ask, type Cluster } from "../../lab/demo/cluster.ts";

@@ -1,8 +1,8 @@
 /** Holds what the API, the commands and the pages say about each version against the clusters. */
 import { expect } from "vitest";
-import type { BundleDetails } from "../../../shared/api/bundle.ts";
-import type { SiteView } from "../../../shared/api/fleet.ts";
-import type { SiteTable } from "../../../shared/api/pages.ts";
+import type { BundleDetails } from "../../../shared/contract/api/bundle.ts";
+import type { SiteView } from "../../../shared/contract/api/fleet.ts";
+import type { SiteTable } from "../../../shared/contract/api/pages.ts";
 import { waitFor } from "../../support/wait.ts";
 import type { Shops } from "./shops.ts";
 

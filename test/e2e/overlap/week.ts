@@ -5,7 +5,7 @@
  */
 
 import { expect } from "vitest";
-import type { BundleRevertView } from "../../../shared/api/bundle-revert.ts";
+import type { BundleRevertView } from "../../../shared/contract/api/bundle-revert.ts";
 import type { Site } from "../../lab/demo/stage.ts";
 import { Random } from "../../sim/random.ts";
 import { waitFor } from "../../support/wait.ts";

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { parse as parseYaml } from "yaml";
 import { trackTokens } from "../../../hub/process/track-tokens.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";

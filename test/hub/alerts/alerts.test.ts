@@ -1,10 +1,10 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { Alerts } from "../../../hub/alerts/alerts.ts";
-import { NO_ALERTS, type Problems } from "../../../hub/alerts/next-alerts.ts";
-import { problemsOf } from "../../../hub/alerts/problems.ts";
-import type { Receiver } from "../../../hub/alerts/receivers/receiver.ts";
 import type { HubConfig } from "../../../hub/config.ts";
+import { Alerts } from "../../../hub/features/alerts/alerts.ts";
+import { NO_ALERTS, type Problems } from "../../../hub/features/alerts/next-alerts.ts";
+import { problemsOf } from "../../../hub/features/alerts/problems.ts";
+import type { Receiver } from "../../../hub/features/alerts/receivers/receiver.ts";
 import { hubHealth } from "../../../hub/process/hub-health.ts";
 import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { ServerRefusal } from "../../../hub/sending/server-refusal.ts";

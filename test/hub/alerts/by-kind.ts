@@ -1,5 +1,5 @@
-import type { Problems } from "../../../hub/alerts/next-alerts.ts";
-import { DEPENDENCIES } from "../../../shared/api/dependencies.ts";
+import type { Problems } from "../../../hub/features/alerts/next-alerts.ts";
+import { DEPENDENCIES } from "../../../shared/contract/api/dependencies.ts";
 
 const KINDS = [
   ...(["paused", "crashes", "restored", "stuck", "node", "disk", "restarting", "offline-reverted"] as const),

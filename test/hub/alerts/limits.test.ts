@@ -1,7 +1,7 @@
 /** Receivers refuse a message that is too large, so that nobody would ever see its alert. */
 import { expect, test } from "vitest";
-import { notificationOf } from "../../../hub/alerts/notification.ts";
-import { slackMessage, teamsMessage } from "../../../hub/alerts/receivers/chat-messages.ts";
+import { notificationOf } from "../../../hub/features/alerts/notification.ts";
+import { slackMessage, teamsMessage } from "../../../hub/features/alerts/receivers/chat-messages.ts";
 import type { Alert } from "../../../hub/store/alert-state.ts";
 
 const COMMAND = "Release a fix, or run `skerry revert pos --reason TEXT`.";

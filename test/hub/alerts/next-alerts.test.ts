@@ -7,8 +7,8 @@ import {
   subjectsOf,
   unsentAlerts,
   withSent,
-} from "../../../hub/alerts/next-alerts.ts";
-import { notificationOf } from "../../../hub/alerts/notification.ts";
+} from "../../../hub/features/alerts/next-alerts.ts";
+import { notificationOf } from "../../../hub/features/alerts/notification.ts";
 import { type AlertState, severityOf } from "../../../hub/store/alert-state.ts";
 
 const CONTEXT = {

@@ -1,7 +1,7 @@
 /** Each test plays a day of somebody on call, and compares the messages with what has happened. */
 import { expect, test } from "vitest";
-import { alertMetrics } from "../../../hub/metrics/alert-metrics.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { alertMetrics } from "../../../hub/features/metrics/alert-metrics.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { DAY, OnCallLab } from "../views/on-call-lab.ts";
 
 const titles = (lab: OnCallLab): string[] => lab.messages().map(({ title }) => title);

@@ -1,7 +1,7 @@
 /** These tests read what somebody on call gets while a version is rolled out. */
 import { expect, test } from "vitest";
-import type { Notification } from "../../../hub/alerts/notification.ts";
-import { alertMetrics } from "../../../hub/metrics/alert-metrics.ts";
+import type { Notification } from "../../../hub/features/alerts/notification.ts";
+import { alertMetrics } from "../../../hub/features/metrics/alert-metrics.ts";
 import { FleetMoment } from "../../../hub/views/pages/fleet-moment.ts";
 import { rolloutPage } from "../../../hub/views/pages/run-page.ts";
 import { OnCallLab } from "../views/on-call-lab.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Command } from "commander";
 import { afterEach, expect, test, vi } from "vitest";
-import { alertsCommand } from "../../../hub/alerts/test-command.ts";
+import { alertsCommand } from "../../../hub/features/alerts/test-command.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { recordingServer } from "./recording-server.ts";
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { decide } from "../../../hub/engine/decide.ts";
-import { validate } from "../../../shared/documents/validate.ts";
-import { assignmentSet } from "../../../shared/messages/assignment.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
+import { assignmentSet } from "../../../shared/contract/messages/assignment.ts";
 import { reportOf, targetOf, withReport } from "../rollout/samples.ts";
 import { played } from "../rollout/scenario.ts";
 

@@ -2,7 +2,7 @@ import { createServer } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { Bus, BusEvents } from "../../../hub/broker/bus.ts";
 import { embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
-import { PACKET_MAX_BYTES, UNAUTHENTICATED_PACKET_MAX_BYTES } from "../../../shared/messages/protocol.ts";
+import { PACKET_MAX_BYTES, UNAUTHENTICATED_PACKET_MAX_BYTES } from "../../../shared/contract/messages/protocol.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { PATIENCE_MS, waitFor } from "../../support/wait.ts";
 import {

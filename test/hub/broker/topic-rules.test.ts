@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { connectViolation, publishViolation, subscribeViolation } from "../../../hub/broker/topic-rules.ts";
-import { TOPIC_KINDS, topicOf } from "../../../shared/messages/protocol.ts";
+import { TOPIC_KINDS, topicOf } from "../../../shared/contract/messages/protocol.ts";
 
 const publish = (topic: string, qos: 0 | 1 | 2 = 1) => publishViolation("harbour", "pos-1", { topic, qos });
 

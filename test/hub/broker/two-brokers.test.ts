@@ -5,7 +5,7 @@ import type { Bus } from "../../../hub/broker/bus.ts";
 import { embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
 import { externalBroker } from "../../../hub/broker/external-broker.ts";
 import { publishToBoth } from "../../../hub/broker/publish-to-both.ts";
-import { type TopicKind, topicOf } from "../../../shared/messages/protocol.ts";
+import { type TopicKind, topicOf } from "../../../shared/contract/messages/protocol.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { assignmentSet } from "../../agent/hub-link/session-site.ts";
 import { clock, FAST, recordLinkEvents, text } from "../../contract/bus/link-events.ts";

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { unsentStatuses } from "../../../hub/commit-status/commit-status.ts";
+import { unsentStatuses } from "../../../hub/features/commit-status/commit-status.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Phase } from "../../../hub/rollout/model/run.ts";
 import { apiReason, reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import type { CommitStatus } from "../../../hub/store/store.ts";
-import type { RunStatus } from "../../../shared/api/run-status.ts";
+import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { seen as fileOf } from "../../contract/store/samples.ts";
 import { runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
 

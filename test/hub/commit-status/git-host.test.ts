@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type GitHostOptions, gitHost } from "../../../hub/commit-status/git-host.ts";
+import { type GitHostOptions, gitHost } from "../../../hub/features/commit-status/git-host.ts";
 import type { CommitStatus } from "../../../hub/store/store.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { verdictOf } from "../../../hub/crashes/crash-entry.ts";
-import { nextEntries } from "../../../hub/crashes/next-entries.ts";
+import { verdictOf } from "../../../hub/features/crashes/crash-entry.ts";
+import { nextEntries } from "../../../hub/features/crashes/next-entries.ts";
 import { factsOfBundle } from "../../../hub/rollout/facts/bundle-facts.ts";
 import { NO_FACTS } from "../rollout/samples.ts";
 import { ALL, CANARIES, CrashLab, PAUSING } from "./crash-lab.ts";

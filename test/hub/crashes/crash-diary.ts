@@ -1,4 +1,4 @@
-import type { CrashPeriod, ReportedCrashes } from "../../../shared/messages/crashes.ts";
+import type { CrashPeriod, ReportedCrashes } from "../../../shared/contract/messages/crashes.ts";
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;

@@ -1,6 +1,6 @@
 import { onTestFinished } from "vitest";
-import type { CrashesView } from "../../../shared/api/crashes.ts";
-import type { CrashSeries } from "../../../shared/messages/crashes.ts";
+import type { CrashesView } from "../../../shared/contract/api/crashes.ts";
+import type { CrashSeries } from "../../../shared/contract/messages/crashes.ts";
 import { ShopLab } from "../views/shop-lab.ts";
 import { CrashDiary, HOUR_MS, MINUTE_MS } from "./crash-diary.ts";
 

@@ -1,6 +1,6 @@
 import { rememberCrashes } from "../../../hub/fleet/earlier-crashes.ts";
 import type { Fleet, FleetMember } from "../../../hub/fleet/site.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { seeded } from "../../support/clock.ts";
 import { digestOf, memberOf, reportOf } from "../rollout/samples.ts";
 import { CrashDiary, DAY_MS, HOUR_MS, MINUTE_MS } from "./crash-diary.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { type CrashEntry, isListed } from "../../../hub/crashes/crash-entry.ts";
-import { nextEntries } from "../../../hub/crashes/next-entries.ts";
+import { type CrashEntry, isListed } from "../../../hub/features/crashes/crash-entry.ts";
+import { nextEntries } from "../../../hub/features/crashes/next-entries.ts";
 import { factsOfBundle } from "../../../hub/rollout/facts/bundle-facts.ts";
 import { digestOf, NO_FACTS } from "../rollout/samples.ts";
 import { HOUR_MS } from "./crash-diary.ts";

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { ArchiveReader } from "../../../hub/engine/archive-reader.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
-import { bundleDetails } from "../../../shared/api/bundle.ts";
-import { revertView, rolloutList } from "../../../shared/api/fleet.ts";
-import { rolloutDetails, runDetails } from "../../../shared/api/rollout.ts";
+import { bundleDetails } from "../../../shared/contract/api/bundle.ts";
+import { revertView, rolloutList } from "../../../shared/contract/api/fleet.ts";
+import { rolloutDetails, runDetails } from "../../../shared/contract/api/rollout.ts";
 import { archived, progress, run as storedRun } from "../../contract/store/samples.ts";
 import { serveApi } from "../http/serve.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";

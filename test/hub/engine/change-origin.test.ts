@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { SETTINGS } from "../rollout/tables/vocabulary.ts";
 import { BY_ADA, ShopLab, SOAKING } from "../views/shop-lab.ts";
 

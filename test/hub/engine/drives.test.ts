@@ -1,12 +1,12 @@
 import { expect, test, vi } from "vitest";
 import { NO_REPORT } from "../../../hub/rollout/desired/offered-version.ts";
 import { rollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
+import type { Visit } from "../../../shared/contract/messages/drive.ts";
+import type { TopicKind } from "../../../shared/contract/messages/protocol.ts";
+import type { Report, ReportItem } from "../../../shared/contract/messages/report.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import type { Visit } from "../../../shared/messages/drive.ts";
-import type { TopicKind } from "../../../shared/messages/protocol.ts";
-import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import { packSignedDocument } from "../../../shared/source/mirror-layout.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
 import { verifyDriveAssignment } from "../../../shared/verify/drive-assignment.ts";

@@ -4,10 +4,10 @@ import { transitionOf } from "../../../agent/reconcile/transition.ts";
 import type { BundleState, VersionMarks } from "../../../agent/store/store.ts";
 import { type Decision, decide, type UpdateProgress } from "../../../agent/target/decide.ts";
 import { type DesiredState, fromAssignment, type VersionOnDisk } from "../../../agent/target/desired-state.ts";
-import type { VersionOrder } from "../../../shared/documents/schema-types.ts";
-import { compareVersionOrder, formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
+import { compareVersionOrder, formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import type { Assignment } from "../../../shared/contract/messages/assignment.ts";
 import { HEALTHY, type HealthVerdict } from "../../../shared/kubernetes/health.ts";
-import type { Assignment } from "../../../shared/messages/assignment.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
 import type { VerifiedAssignment } from "../../../shared/verify/assignment.ts";
 

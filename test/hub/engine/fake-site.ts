@@ -1,9 +1,7 @@
 import { type BundleImageState, buildReport } from "../../../agent/hub-link/report.ts";
-import { encodeFrame, openFrame, openUnsigned } from "../../../shared/crypto/signed-message.ts";
-import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
-import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
-import { validate } from "../../../shared/documents/validate.ts";
-import type { SiteEvent } from "../../../shared/messages/event.ts";
+import { stringifySorted } from "../../../shared/contract/documents/canonical-json.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
+import type { SiteEvent } from "../../../shared/contract/messages/event.ts";
 import {
   type Ack,
   type Answer,
@@ -15,10 +13,12 @@ import {
   PACKET_MAX_BYTES,
   type TopicKind,
   topicOf,
-} from "../../../shared/messages/protocol.ts";
-import { type TrustMessage, trustMessage } from "../../../shared/messages/relayed-documents.ts";
-import type { PreparedRevision, ReportItem } from "../../../shared/messages/report.ts";
-import type { ReportedSuspension } from "../../../shared/messages/suspension.ts";
+} from "../../../shared/contract/messages/protocol.ts";
+import { type TrustMessage, trustMessage } from "../../../shared/contract/messages/relayed-documents.ts";
+import type { PreparedRevision, ReportItem } from "../../../shared/contract/messages/report.ts";
+import type { ReportedSuspension } from "../../../shared/contract/messages/suspension.ts";
+import { encodeFrame, openFrame, openUnsigned } from "../../../shared/crypto/signed-message.ts";
+import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { type VerifiedAssignment, verifyAssignment } from "../../../shared/verify/assignment.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";

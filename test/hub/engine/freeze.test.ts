@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { problemsOf } from "../../../hub/alerts/problems.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { problemsOf } from "../../../hub/features/alerts/problems.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { byKind } from "../alerts/by-kind.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 

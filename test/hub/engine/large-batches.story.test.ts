@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { waitFor } from "../../support/wait.ts";
 import { DAY_MS, MirrorLab } from "../mirror/mirror-lab.ts";

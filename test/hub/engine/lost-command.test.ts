@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
-import { problemsOf } from "../../../hub/alerts/problems.ts";
+import { problemsOf } from "../../../hub/features/alerts/problems.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { byKind } from "../alerts/by-kind.ts";
 import { attentionOf } from "../views/shown.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { BODY_MAX_BYTES, PACKET_MAX_BYTES, topicOf } from "../../../shared/messages/protocol.ts";
+import { BODY_MAX_BYTES, PACKET_MAX_BYTES, topicOf } from "../../../shared/contract/messages/protocol.ts";
 import { keys } from "../../support/fleet.ts";
 import { FLEET } from "./fake-site.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";

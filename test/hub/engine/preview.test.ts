@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { Diff } from "../../../shared/messages/diff.ts";
-import type { PreparedRevision } from "../../../shared/messages/report.ts";
+import type { Diff } from "../../../shared/contract/messages/diff.ts";
+import type { PreparedRevision } from "../../../shared/contract/messages/report.ts";
 import { hashDiff } from "../../../shared/verify/diff.ts";
 import type { FakeSite } from "./fake-site.ts";
 import { HubLab, rollout } from "./hub-lab.ts";

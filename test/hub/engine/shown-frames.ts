@@ -1,6 +1,6 @@
+import { stringifySorted } from "../../../shared/contract/documents/canonical-json.ts";
+import { FRAME_NAMESPACE, topicOf } from "../../../shared/contract/messages/protocol.ts";
 import { encodeFrame } from "../../../shared/crypto/signed-message.ts";
-import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
-import { FRAME_NAMESPACE, topicOf } from "../../../shared/messages/protocol.ts";
 import { keys } from "../../support/fleet.ts";
 import { FLEET } from "./fake-site.ts";
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
+import { fleetMetrics } from "../../../hub/features/metrics/fleet-metrics.ts";
 import { limitMember } from "../../../hub/people/limit-member.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { HubLab, hubWithSites, rollout } from "./hub-lab.ts";

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
 import { object } from "../../shared/render/sample.ts";
 import { filesOfBundle, signedBundle, signedFiles, signedSite } from "../../support/fleet.ts";

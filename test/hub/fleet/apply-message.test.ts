@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { applyMessage, newSite, type SiteMessage } from "../../../hub/fleet/apply-message.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
-import type { Report } from "../../../shared/messages/report.ts";
+import type { Report } from "../../../shared/contract/messages/report.ts";
 import { fc } from "../../support/property.ts";
 import { reportOf } from "../rollout/samples.ts";
 

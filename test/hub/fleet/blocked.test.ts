@@ -6,7 +6,7 @@ import type { DesiredState } from "../../../agent/target/desired-state.ts";
 import { applyMessage, newSite } from "../../../hub/fleet/apply-message.ts";
 import { obstacleOf } from "../../../hub/fleet/blocked.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
-import type { Report } from "../../../shared/messages/report.ts";
+import type { Report } from "../../../shared/contract/messages/report.ts";
 import {
   assignmentOf,
   attemptOf,

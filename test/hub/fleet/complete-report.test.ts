@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { applyMessage, newSite } from "../../../hub/fleet/apply-message.ts";
 import { importReport } from "../../../hub/fleet/import-report.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
-import type { Report, ReportItem } from "../../../shared/messages/report.ts";
+import type { Report, ReportItem } from "../../../shared/contract/messages/report.ts";
 import { digestOf, reportOf } from "../rollout/samples.ts";
 
 const V2 = digestOf(2).slice(0, 32);

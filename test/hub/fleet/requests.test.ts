@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { hasNewFailure, isRepeated } from "../../../hub/fleet/requests.ts";
-import { type Report, type ReportItem, report } from "../../../shared/messages/report.ts";
+import { type Report, type ReportItem, report } from "../../../shared/contract/messages/report.ts";
 
 const FULL = report.parse(
   JSON.parse(readFileSync(new URL("../../golden/documents/report/full.json", import.meta.url), "utf8")),

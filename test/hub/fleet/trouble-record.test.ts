@@ -5,8 +5,8 @@ import { recordRestart } from "../../../hub/fleet/reconnects.ts";
 import type { Site, TroubleKind } from "../../../hub/fleet/site.ts";
 import { troubleOf } from "../../../hub/fleet/trouble-record.ts";
 import { withRestartsInRecord } from "../../../hub/store/migrations/old-sites.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import type { ReportedState } from "../../../shared/messages/report.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import type { ReportedState } from "../../../shared/contract/messages/report.ts";
 import { reportOf } from "../rollout/samples.ts";
 
 const MINUTE = 60_000;

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type * as z from "zod/mini";
 import { API_ROUTES } from "../../../hub/http/route-table.ts";
-import { loginAnswer } from "../../../shared/api/login.ts";
-import { problem } from "../../../shared/api/verb.ts";
+import { loginAnswer } from "../../../shared/contract/api/login.ts";
+import { problem } from "../../../shared/contract/api/verb.ts";
 import { changesSinceRecord, strictPlaces } from "../../support/schema-growth.ts";
 
 const ANSWERS: Record<string, z.ZodMiniType> = { problem, login: loginAnswer };

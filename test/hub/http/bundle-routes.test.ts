@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import type { BundleVersion } from "../../../hub/repository/repository-state.ts";
-import { bundleDetails, bundleList } from "../../../shared/api/bundle.ts";
-import { rolloutDetails, runDetails } from "../../../shared/api/rollout.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { bundleDetails, bundleList } from "../../../shared/contract/api/bundle.ts";
+import { rolloutDetails, runDetails } from "../../../shared/contract/api/rollout.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { digestOf, targetOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { eventPage } from "../../../hub/views/pages/event-page.ts";
-import { eventList } from "../../../shared/api/fleet.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { eventList } from "../../../shared/contract/api/fleet.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { NOW } from "../views/sample.ts";
 import { ScriptedHub } from "./hub.ts";
 import { serveApi } from "./serve.ts";

@@ -2,8 +2,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { API_ROUTES } from "../../../hub/http/route-table.ts";
 import { dependencyStates } from "../../../hub/views/dependencies/dependency-states.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { recordBranch, type VersionRef } from "../../../shared/source/source.ts";
 import { line, signedFiles, signedSite } from "../../support/fleet.ts";
 import { siteKey } from "../engine/hub-lab.ts";

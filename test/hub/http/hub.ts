@@ -12,9 +12,9 @@ import { refusalReason } from "../../../hub/rollout/requests/verb-rules.ts";
 import { reasonOf } from "../../../hub/rollout/status/reasons.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../../../hub/store/store.ts";
 import type { HubPort, ObjectsAnswer, SitePreview, Snapshot } from "../../../hub/views/snapshot.ts";
+import type { Diff } from "../../../shared/contract/messages/diff.ts";
+import type { SiteLogs } from "../../../shared/contract/messages/site-logs.ts";
 import { AppError } from "../../../shared/errors.ts";
-import type { Diff } from "../../../shared/messages/diff.ts";
-import type { SiteLogs } from "../../../shared/messages/site-logs.ts";
 import { ALL_COUNTED, sampleOf } from "../rollout/samples.ts";
 import { blockersOf, inPhase, runOf, seen, snapshotOf } from "../views/sample.ts";
 

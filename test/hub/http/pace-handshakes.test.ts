@@ -5,8 +5,8 @@ import { createServer } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
 import { openTransport } from "../../../agent/hub-link/transport.ts";
 import { paceHandshakes } from "../../../hub/http/pace-handshakes.ts";
+import { SITE_ALPN } from "../../../shared/contract/messages/protocol.ts";
 import { HttpClient } from "../../../shared/http/http-client.ts";
-import { SITE_ALPN } from "../../../shared/messages/protocol.ts";
 import { selfSigned } from "../../../shared/tls/certificate.ts";
 import { waitUntil } from "../../support/wait.ts";
 

@@ -5,7 +5,12 @@ import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { PollingSites } from "../../../hub/http/polling-sites.ts";
-import { CHUNK_MAX_BYTES, encodeHead, HEAD_BYTES, type PollStep } from "../../../shared/messages/polled-stream.ts";
+import {
+  CHUNK_MAX_BYTES,
+  encodeHead,
+  HEAD_BYTES,
+  type PollStep,
+} from "../../../shared/contract/messages/polled-stream.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { waitUntil } from "../../support/wait.ts";
 

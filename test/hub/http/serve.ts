@@ -2,8 +2,8 @@ import { expect, onTestFinished } from "vitest";
 import type * as z from "zod/mini";
 import { type ApiOptions } from "../../../hub/http/options.ts";
 import type { HubPort } from "../../../hub/views/snapshot.ts";
-import { problem } from "../../../shared/api/verb.ts";
-import { validate } from "../../../shared/documents/validate.ts";
+import { problem } from "../../../shared/contract/api/verb.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
 import { startApi } from "./start-api.ts";
 
 /** Serves the API until the test ends. `read` and `refusal` check each answer against its schema. */

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { siteDetails, siteList, siteObjectList } from "../../../shared/api/site.ts";
-import type { SiteEvent } from "../../../shared/messages/event.ts";
+import { siteDetails, siteList, siteObjectList } from "../../../shared/contract/api/site.ts";
+import type { SiteEvent } from "../../../shared/contract/messages/event.ts";
 import { ALL_COUNTED, digestOf, sampleOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
 import { ScriptedHub } from "./hub.ts";

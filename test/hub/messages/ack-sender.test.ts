@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { AckSender } from "../../../hub/messages/ack-sender.ts";
+import { FRAME_NAMESPACE } from "../../../shared/contract/messages/protocol.ts";
 import { openFrame } from "../../../shared/crypto/signed-message.ts";
-import { FRAME_NAMESPACE } from "../../../shared/messages/protocol.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { keys } from "../../support/fleet.ts";

@@ -6,10 +6,10 @@ import {
   type TrustVersions,
   trustFrame,
 } from "../../../hub/messages/trust-frame.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
+import { BODY_MAX_BYTES, PACKET_MAX_BYTES } from "../../../shared/contract/messages/protocol.ts";
+import { fromRelay, type TrustMessage, trustMessage } from "../../../shared/contract/messages/relayed-documents.ts";
 import { openUnsigned } from "../../../shared/crypto/signed-message.ts";
-import { validate } from "../../../shared/documents/validate.ts";
-import { BODY_MAX_BYTES, PACKET_MAX_BYTES } from "../../../shared/messages/protocol.ts";
-import { fromRelay, type TrustMessage, trustMessage } from "../../../shared/messages/relayed-documents.ts";
 import { verifyNextRoot } from "../../../shared/verify/root.ts";
 import { verifySiteRecord } from "../../../shared/verify/site-record.ts";
 import { signedHead, signedRoot, signedSite, trustedRoot } from "../../support/fleet.ts";

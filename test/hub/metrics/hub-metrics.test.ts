@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { HubCounters } from "../../../hub/metrics/counters.ts";
-import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
-import { hubMetrics } from "../../../hub/metrics/hub-metrics.ts";
+import { HubCounters } from "../../../hub/features/metrics/counters.ts";
+import { fleetMetrics } from "../../../hub/features/metrics/fleet-metrics.ts";
+import { hubMetrics } from "../../../hub/features/metrics/hub-metrics.ts";
 import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
-import type { PauseReason } from "../../../shared/api/run-status.ts";
+import type { PauseReason } from "../../../shared/contract/api/run-status.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { groupOfSite } from "../../../shared/findings/state-groups.ts";
 import { event, notice } from "../../contract/store/samples.ts";

@@ -2,8 +2,8 @@ import { globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { MirrorGuard } from "../../../hub/mirror/mirror-guard.ts";
-import { RepositoryMirror, withMirror } from "../../../hub/mirror/repository-mirror.ts";
+import { MirrorGuard } from "../../../hub/features/mirror/mirror-guard.ts";
+import { RepositoryMirror, withMirror } from "../../../hub/features/mirror/repository-mirror.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { noJournal } from "../../../shared/ports.ts";

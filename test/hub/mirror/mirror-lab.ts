@@ -1,8 +1,8 @@
 import { readdirSync, utimesSync } from "node:fs";
 import { join } from "node:path";
-import { RepositoryMirror } from "../../../hub/mirror/repository-mirror.ts";
+import { RepositoryMirror } from "../../../hub/features/mirror/repository-mirror.ts";
 import { type ServedMirror, servedMirror } from "../../../hub/process/served-mirror.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { imagePath } from "../../../shared/images/image-layout.ts";
 import { directorySource } from "../../../shared/source/directory.ts";
 import { configMap, filesOfBundle, signedBundle } from "../../support/fleet.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { RepositoryMirror, withMirror } from "../../../hub/mirror/repository-mirror.ts";
+import { RepositoryMirror, withMirror } from "../../../hub/features/mirror/repository-mirror.ts";
 import { directorySource } from "../../../shared/source/directory.ts";
 import type { Source } from "../../../shared/source/source.ts";
 import { quiet } from "../../support/quiet-log.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { RepositoryMirror } from "../../../hub/mirror/repository-mirror.ts";
+import { RepositoryMirror } from "../../../hub/features/mirror/repository-mirror.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { MirrorFolder } from "../../../shared/mirror/mirror-folder.ts";

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { type DiffRequestsInput, MAX_DIFFS, nextDiffRequests } from "../../../hub/preview/diff-requests.ts";
-import { previewOf } from "../../../hub/preview/preview.ts";
-import { SiteGroups } from "../../../hub/preview/site-groups.ts";
-import type { PreparedRevision } from "../../../shared/messages/report.ts";
+import { type DiffRequestsInput, MAX_DIFFS, nextDiffRequests } from "../../../hub/features/preview/diff-requests.ts";
+import { previewOf } from "../../../hub/features/preview/preview.ts";
+import { SiteGroups } from "../../../hub/features/preview/site-groups.ts";
+import type { PreparedRevision } from "../../../shared/contract/messages/report.ts";
 
 const REVISION = { bundle: "pos", digest: "a".repeat(64), values: "" };
 const hash = (char: string) => char.repeat(32);

@@ -1,10 +1,10 @@
 import { beforeEach, expect, test } from "vitest";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import type { RepositoryState } from "../../../hub/repository/repository-state.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import type { RootDocument } from "../../../shared/contract/documents/root.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import type { RootDocument } from "../../../shared/documents/root.ts";
 import { noJournal, type SignedDocument } from "../../../shared/ports.ts";
 import type { Files } from "../../lab/git/repository.ts";
 import {

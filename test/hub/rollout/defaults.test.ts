@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { withRolloutDefaults } from "../../../shared/documents/rollout.ts";
+import { withRolloutDefaults } from "../../../shared/contract/documents/rollout.ts";
 import { allowedVerbs, isVerbAllowed, RUN_PHASES } from "../../../shared/run-verbs.ts";
 import { specOf } from "./samples.ts";
 

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import type { Reason } from "../../../hub/rollout/model/reason.ts";
 import { apiStatus, reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { describeStatus, describeSuccessor } from "../../../hub/rollout/status/run-status.ts";
-import type { RunStatus } from "../../../shared/api/run-status.ts";
+import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { adviceFor, outlookOf } from "./outlook.ts";
 import { ALL_COUNTED, sampleOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";

@@ -11,8 +11,8 @@ import {
   siteState,
 } from "../../../hub/rollout/facts/evidence.ts";
 import { pendingProgress } from "../../../hub/rollout/model/site-progress.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { Report } from "../../../shared/messages/report.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { Report } from "../../../shared/contract/messages/report.ts";
 import { digestOf, memberOf, reportOf, runOf, targetOf, withReport } from "./samples.ts";
 
 const V2 = { bundle: "pos", digest: shortenDigest(digestOf(2)), values: "", record: 1 };

@@ -11,8 +11,8 @@ import type { RolloutChange } from "../../../hub/rollout/requests/apply-file.ts"
 import { preparationsOf } from "../../../hub/rollout/set-items.ts";
 import type { RunState } from "../../../hub/rollout/step.ts";
 import type { SiteAssignment } from "../../../hub/store/store.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { Assignment } from "../../../shared/messages/assignment.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { Assignment } from "../../../shared/contract/messages/assignment.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { NO_FACTS } from "./samples.ts";
 

@@ -10,8 +10,8 @@ import type { GateInput } from "../../../hub/rollout/gates/gate.ts";
 import { ProgressMap } from "../../../hub/rollout/model/progress-map.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { ReportedState } from "../../../shared/messages/report.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { ReportedState } from "../../../shared/contract/messages/report.ts";
 import { digestOf, memberOf, NO_FACTS, reportOf, runOf, targetOf } from "./samples.ts";
 
 export const MINUTE = 60_000;

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { PENDING, type SiteProgress, type SiteVerdict } from "../../../hub/rollout/model/site-progress.ts";
 import { assignedAs } from "../../../hub/rollout/progress/follow-assignment.ts";
 import { withHealthMarks } from "../../../hub/rollout/progress/health-marks.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { COMMITTED, NOTIFIED, reporting, SICK, situation, V1 } from "./site-situation.ts";
 
 /** This time is before all events. */

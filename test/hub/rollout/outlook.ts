@@ -3,7 +3,7 @@ import { pendingProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { rowOf } from "../../../hub/rollout/status/reasons.ts";
 import type { RunOutlook } from "../../../hub/rollout/status/run-status.ts";
-import type { PauseReason, RunStatus } from "../../../shared/api/run-status.ts";
+import type { PauseReason, RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { memberOf, runOf } from "./samples.ts";
 
 /** Many tests state a run by its status in the API. This adds the reasons behind such a status. */

@@ -2,8 +2,8 @@ import { expect, it } from "vitest";
 import type { Assigned } from "../../../hub/fleet/site.ts";
 import { unmetRequirementAt } from "../../../hub/rollout/desired/requirements.ts";
 import { rolloutOf } from "../../../hub/rollout/model/run-id.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { ReportedState } from "../../../shared/messages/report.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { ReportedState } from "../../../shared/contract/messages/report.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { digestOf, memberOf, NO_FACTS, reportOf, targetOf, withReport } from "./samples.ts";
 

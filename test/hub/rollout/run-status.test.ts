@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
-import type { RunStatus } from "../../../shared/api/run-status.ts";
+import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { outlookOf } from "./outlook.ts";
 import { ALL_COUNTED, sampleOf } from "./samples.ts";
 

@@ -3,8 +3,8 @@ import type { Assigned } from "../../../hub/fleet/site.ts";
 import { siteState } from "../../../hub/rollout/facts/evidence.ts";
 import type { SiteVerdict } from "../../../hub/rollout/model/site-progress.ts";
 import { isSameTrouble } from "../../../hub/rollout/progress/unhealthy-before.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { Report, ReportItem } from "../../../shared/messages/report.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { Report, ReportItem } from "../../../shared/contract/messages/report.ts";
 import { digestOf, memberOf, reportOf, withReport } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 

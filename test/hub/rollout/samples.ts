@@ -5,12 +5,17 @@ import { rememberOutages, rememberTrouble } from "../../../hub/fleet/trouble-rec
 import { factsOfBundle, type HubFacts } from "../../../hub/rollout/facts/bundle-facts.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { type RunOrder, startRun } from "../../../hub/rollout/requests/start-run.ts";
-import type { NotCounted, SiteSample } from "../../../shared/api/run-status.ts";
+import type { NotCounted, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import {
+  type Rollout,
+  rolloutFile,
+  type SiteOutcome,
+  withRolloutDefaults,
+} from "../../../shared/contract/documents/rollout.ts";
+import type { Labels, VariableValues } from "../../../shared/contract/documents/schema-types.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
+import type { Report, ReportItem } from "../../../shared/contract/messages/report.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { type Rollout, rolloutFile, type SiteOutcome, withRolloutDefaults } from "../../../shared/documents/rollout.ts";
-import type { Labels, VariableValues } from "../../../shared/documents/schema-types.ts";
-import { validate } from "../../../shared/documents/validate.ts";
-import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
 import { VERSION } from "../../../shared/version.ts";
 import type { Target } from "../../../shared/waves/plan.ts";

@@ -8,9 +8,9 @@ import {
   startUpdate,
   startVerifying,
 } from "../../../agent/target/bundle-state.ts";
-import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
+import { compareVersionOrder } from "../../../shared/contract/documents/schema-types.ts";
+import type { ReportedState, ReportItem } from "../../../shared/contract/messages/report.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
-import type { ReportedState, ReportItem } from "../../../shared/messages/report.ts";
 
 const SINCE = "2026-01-01T00:00:00Z";
 

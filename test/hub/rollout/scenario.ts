@@ -7,10 +7,10 @@ import type { RolloutChange } from "../../../hub/rollout/requests/apply-file.ts"
 import { applyVerb } from "../../../hub/rollout/requests/apply-verb.ts";
 import { rollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
 import { refusalReason } from "../../../hub/rollout/requests/verb-rules.ts";
-import { durationMs, type VariableValues } from "../../../shared/documents/schema-types.ts";
+import { durationMs, type VariableValues } from "../../../shared/contract/documents/schema-types.ts";
+import { REPORTED_STATES, type Report } from "../../../shared/contract/messages/report.ts";
 import { AppError, ERROR_CODES, formatError } from "../../../shared/errors.ts";
 import { formatRef } from "../../../shared/kubernetes/kube-object.ts";
-import { REPORTED_STATES, type Report } from "../../../shared/messages/report.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
 import { type RunVerb, VERBS } from "../../../shared/run-verbs.ts";
 import type { Target } from "../../../shared/waves/plan.ts";

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { type Desired, desiredVersion } from "../../../hub/rollout/desired/desired-version.ts";
 import type { Revision } from "../../../hub/rollout/model/revision.ts";
 import { preparationsOf, type SetContent, withDesired } from "../../../hub/rollout/set-items.ts";
-import type { Assignment, AssignmentSet } from "../../../shared/messages/assignment.ts";
+import type { Assignment, AssignmentSet } from "../../../shared/contract/messages/assignment.ts";
 import { targetOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 

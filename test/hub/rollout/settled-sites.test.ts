@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { untouchedBundles } from "../../../hub/rollout/progress/settled-sites.ts";
-import type { Report, ReportItem } from "../../../shared/messages/report.ts";
+import type { Report, ReportItem } from "../../../shared/contract/messages/report.ts";
 import { digestOf, memberOf, reportOf, withReport } from "./samples.ts";
 
 const SENT = { run: "pos-1", digest: digestOf(1), values: "", record: 1, introduced: [1, 2], at: 0 } as const;

@@ -6,8 +6,8 @@ import { readiness } from "../../../hub/rollout/progress/readiness.ts";
 import { siteEvent } from "../../../hub/rollout/progress/site-event.ts";
 import { nextSiteCheck } from "../../../hub/rollout/progress/site-next-check.ts";
 import { troubleBefore } from "../../../hub/rollout/progress/unhealthy-before.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { digestOf } from "./samples.ts";
 import { COMMITTED, NOTIFIED, ON_V1, reporting, SCALE, SICK, situation, TILL, TIMEOUTS, V1 } from "./site-situation.ts";
 

@@ -2,8 +2,8 @@ import { desiredVersion } from "../../../hub/rollout/desired/desired-version.ts"
 import type { SiteState } from "../../../hub/rollout/facts/evidence.ts";
 import { pendingProgress } from "../../../hub/rollout/model/site-progress.ts";
 import type { SiteContext } from "../../../hub/rollout/progress/site-context.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { digestOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Details } from "../../../hub/rollout/status/reason-row.ts";
 import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
-import type { Failure, PauseReason, RunStatus } from "../../../shared/api/run-status.ts";
+import type { Failure, PauseReason, RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { adviceFor, outlookOf } from "./outlook.ts";
 import { ALL_COUNTED, sampleOf } from "./samples.ts";
 

@@ -3,7 +3,7 @@ import { decide } from "../../../hub/engine/decide.ts";
 import { changesToStore, runFromStore, type StoredRun } from "../../../hub/rollout/model/stored-run.ts";
 import { applyVerb } from "../../../hub/rollout/requests/apply-verb.ts";
 import { refusalReason, type VerbCommand } from "../../../hub/rollout/requests/verb-rules.ts";
-import { REPORTED_STATES, type ReportItem } from "../../../shared/messages/report.ts";
+import { REPORTED_STATES, type ReportItem } from "../../../shared/contract/messages/report.ts";
 import { fc } from "../../support/property.ts";
 import { FakeHub, resultOf } from "./fake-hub.ts";
 import { digestOf, memberOf, reportOf, runOf, specOf, targetOf, withReport } from "./samples.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { BlockReason } from "../../../shared/messages/blocked.ts";
+import type { BlockReason } from "../../../shared/contract/messages/blocked.ts";
 import { withReport } from "./samples.ts";
 import { played } from "./scenario.ts";
 

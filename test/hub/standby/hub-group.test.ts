@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { HubGroup } from "../../../hub/standby/hub-group.ts";
+import { HubGroup } from "../../../hub/features/standby/hub-group.ts";
 import { folderRoster } from "../../../hub/store/folder-roster.ts";
 import type { Roster } from "../../../hub/store/roster.ts";
 import { FakeClock } from "../../support/clock.ts";

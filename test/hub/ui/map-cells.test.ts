@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { areaAround, gridLines, mapCells, projectionFor } from "../../../hub/ui/fleet/map-cells.ts";
-import { areaOf, areaText, isInside, positionOf } from "../../../shared/api/position.ts";
+import { areaAround, gridLines, mapCells, projectionFor } from "../../../hub/features/ui/fleet/map-cells.ts";
+import { areaOf, areaText, isInside, positionOf } from "../../../shared/contract/api/position.ts";
 
 const at = (lat: string, lon: string) => ({ id: `${lat} ${lon}`, name: "", state: "healthy", labels: { lat, lon } });
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { COUNTRIES } from "../../../hub/ui/fleet/countries.ts";
-import { projectionFor } from "../../../hub/ui/fleet/map-cells.ts";
-import { landPath } from "../../../hub/ui/fleet/outlines.ts";
+import { COUNTRIES } from "../../../hub/features/ui/fleet/countries.ts";
+import { projectionFor } from "../../../hub/features/ui/fleet/map-cells.ts";
+import { landPath } from "../../../hub/features/ui/fleet/outlines.ts";
 
 const around = (lat: number, lon: number, degrees: number) =>
   projectionFor({ west: lon - degrees, east: lon + degrees, south: lat - degrees, north: lat + degrees }, 800, 400);

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
-import { problemsOf } from "../../../hub/alerts/problems.ts";
+import { problemsOf } from "../../../hub/features/alerts/problems.ts";
+import { fleetMetrics } from "../../../hub/features/metrics/fleet-metrics.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import type { Standing } from "../../../hub/rollout/status/standing.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { fleetFacts } from "../../../hub/views/runs/run-summary.ts";
 import { siteList } from "../../../hub/views/sites/site-list.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
+import type { Report, ReportItem } from "../../../shared/contract/messages/report.ts";
 import { fleetHealth } from "../../../shared/findings/site-state.ts";
-import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import { describeHealth } from "../../../shared/texts/site-health.ts";
 import { nodeOf } from "../../support/facts.ts";
 import { byKind } from "../alerts/by-kind.ts";

@@ -1,5 +1,5 @@
-import type { FleetChange, RunChange } from "../../../shared/api/change.ts";
-import type { FleetView, RunView } from "../../../shared/api/fleet.ts";
+import type { FleetChange, RunChange } from "../../../shared/contract/api/change.ts";
+import type { FleetView, RunView } from "../../../shared/contract/api/fleet.ts";
 
 /** Applies a `change` event of `GET /api/v1/changes`, as a client of the API does. */
 export function applyChange(fleet: FleetView, { sites, removed, runs, ...fields }: FleetChange): FleetView {

@@ -4,7 +4,7 @@ import { fleetChange } from "../../../hub/views/fleet/fleet-change.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
 import { SiteViews } from "../../../hub/views/sites/site-views.ts";
-import { fleetView as fleetSchema } from "../../../shared/api/fleet.ts";
+import { fleetView as fleetSchema } from "../../../shared/contract/api/fleet.ts";
 import { siteOf, snapshotOf, standingOf } from "./sample.ts";
 import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";
 import { attentionOf } from "./shown.ts";

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import type { StoredEvent } from "../../../hub/store/store.ts";
 import { bundleHistory } from "../../../hub/views/bundles/bundle-history.ts";
 import { VersionLog } from "../../../hub/views/bundles/version-log.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { EventKind } from "../../../shared/messages/event.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { EventKind } from "../../../shared/contract/messages/event.ts";
 import { digestOf, targetOf } from "../rollout/samples.ts";
 import { NOW, runOf, siteOf } from "./sample.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { connectionSpans } from "../../../hub/views/sites/connection-spans.ts";
-import type { Connection } from "../../../shared/api/fleet.ts";
+import type { Connection } from "../../../shared/contract/api/fleet.ts";
 import { NOW } from "./sample.ts";
 
 const DAY = 86_400_000;

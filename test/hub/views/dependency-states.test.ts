@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import { problemsOf } from "../../../hub/alerts/problems.ts";
-import { HubCounters } from "../../../hub/metrics/counters.ts";
-import { hubMetrics } from "../../../hub/metrics/hub-metrics.ts";
+import { problemsOf } from "../../../hub/features/alerts/problems.ts";
+import { HubCounters } from "../../../hub/features/metrics/counters.ts";
+import { hubMetrics } from "../../../hub/features/metrics/hub-metrics.ts";
+import type { StandbyFacts } from "../../../hub/features/standby/standby-facts.ts";
 import { pollResult } from "../../../hub/repository/poll-result.ts";
-import type { StandbyFacts } from "../../../hub/standby/standby-facts.ts";
 import { type DependencyFacts, dependencyStates } from "../../../hub/views/dependencies/dependency-states.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
-import { DEPENDENCIES, type DependencyName } from "../../../shared/api/dependencies.ts";
+import { DEPENDENCIES, type DependencyName } from "../../../shared/contract/api/dependencies.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { dependencyFinding, usedDependencies } from "../../../shared/texts/dependency-text.ts";
 import { FakeClock } from "../../support/clock.ts";

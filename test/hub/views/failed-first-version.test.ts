@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
-import type { FleetView, RunView } from "../../../shared/api/fleet.ts";
+import type { FleetView, RunView } from "../../../shared/contract/api/fleet.ts";
 import { otherTrouble } from "../../../shared/texts/run-headline.ts";
 import { ShopLab, SOAKING } from "./shop-lab.ts";
 import { attentionOf, statusAtHub } from "./shown.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { failureReasons } from "../../../hub/views/failures/failure-reasons.ts";
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { targetOf } from "../rollout/samples.ts";
 import { runOf, siteOf } from "./sample.ts";
 

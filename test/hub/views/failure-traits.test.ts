@@ -4,7 +4,7 @@ import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { failureTraits } from "../../../hub/views/failures/failure-traits.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
-import type { NodeFacts } from "../../../shared/messages/facts.ts";
+import type { NodeFacts } from "../../../shared/contract/messages/facts.ts";
 import type { Random } from "../../../shared/ports.ts";
 import { seeded } from "../../support/clock.ts";
 import { nodeOf } from "../../support/facts.ts";

@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { statusLines } from "../../../cli/commands/fleet/status-text.ts";
 import { eventRow } from "../../../cli/output/event-row.ts";
-import { NO_ALERTS, nextAlerts } from "../../../hub/alerts/next-alerts.ts";
-import { problemsOf } from "../../../hub/alerts/problems.ts";
+import { NO_ALERTS, nextAlerts } from "../../../hub/features/alerts/next-alerts.ts";
+import { problemsOf } from "../../../hub/features/alerts/problems.ts";
+import { fleetMetrics } from "../../../hub/features/metrics/fleet-metrics.ts";
 import { entryOf } from "../../../hub/fleet/pause-entry.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import { bundleDetails, bundleList } from "../../../hub/views/bundles/bundle-details.ts";
 import { fleetContext } from "../../../hub/views/findings/detector.ts";
 import { eventView, fleetView } from "../../../hub/views/fleet/fleet-view.ts";

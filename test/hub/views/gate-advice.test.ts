@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { problemsOf } from "../../../hub/alerts/problems.ts";
+import { problemsOf } from "../../../hub/features/alerts/problems.ts";
 import { availableVerbs } from "../../../hub/rollout/requests/verb-rules.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { byKind } from "../alerts/by-kind.ts";

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { fleetView, rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { fleetHealth, STATE_LABELS, shownState } from "../../../shared/findings/site-state.ts";
 import { groupOfSite } from "../../../shared/findings/state-groups.ts";
 import { auditChanges } from "../../../shared/texts/audit-text.ts";

@@ -5,8 +5,8 @@ import { allOf, type Reason } from "../../../hub/rollout/model/reason.ts";
 import { apiStatus } from "../../../hub/rollout/status/api-status.ts";
 import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import type { Loss } from "../../../shared/contract/messages/losses.ts";
 import { detailOf, siteRowOf } from "../../../shared/findings/causes.ts";
-import type { Loss } from "../../../shared/messages/losses.ts";
 import { memberOf, reportOf, runOf, withReport } from "../rollout/samples.ts";
 import { NOW, siteOf, snapshotOf } from "./sample.ts";
 

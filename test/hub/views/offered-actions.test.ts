@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { BundleVersion } from "../../../hub/repository/repository-state.ts";
 import { siteDetails } from "../../../hub/views/sites/site-details.ts";
 import { siteRows } from "../../../hub/views/sites/site-list.ts";
-import type { ReportedState } from "../../../shared/messages/report.ts";
+import type { ReportedState } from "../../../shared/contract/messages/report.ts";
 import { dailyFleet } from "../../cli/daily-fleet.ts";
 
 test("the hub says why the actions of a bundle cannot start at a site", async ({ onTestFinished }) => {

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { statusData } from "../../../cli/commands/fleet/status-data.ts";
 import { timeline } from "../../../hub/views/fleet/timeline.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { show } from "../../promises/terminal.ts";
 import { DAY, HOUR, MINUTE, OnCallLab } from "./on-call-lab.ts";
 import { statusAtHub } from "./shown.ts";

@@ -1,8 +1,8 @@
 /** These tests send a hub what agents of other releases say, and read it as people do. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
-import { report } from "../../../shared/messages/report.ts";
+import { fleetMetrics } from "../../../hub/features/metrics/fleet-metrics.ts";
+import { report } from "../../../shared/contract/messages/report.ts";
 import { networkRows } from "../../../shared/texts/network-text.ts";
 import { changedAt } from "../../shared/documents/document-places.ts";
 import { fieldsOf } from "../../support/schema-growth.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { FleetMoment } from "../../../hub/views/pages/fleet-moment.ts";
 import { pageEvents, pageView } from "../../../hub/views/pages/page-view.ts";
 import { sitesCsv, siteTable } from "../../../hub/views/pages/site-table.ts";
-import { applyPatch, patchBetween } from "../../../shared/api/page-patch.ts";
+import { applyPatch, patchBetween } from "../../../shared/contract/api/page-patch.ts";
 import { fc } from "../../support/property.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 

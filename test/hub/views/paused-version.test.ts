@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { operator } from "../../cli/daily-fleet.ts";
 import { pausedVersion } from "./paused-version.ts";
 import { ShopLab, SOAKING } from "./shop-lab.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { withSecrets } from "../../../shared/contract/documents/site-secrets.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { withSecrets } from "../../../shared/documents/site-secrets.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
 import { revertWarnings } from "../../../shared/texts/verb-effect.ts";
 import { line, signedFiles, signedSite } from "../../support/fleet.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { runDetails } from "../../../cli/commands/rollout/output.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
-import type { RunView } from "../../../shared/api/fleet.ts";
+import type { RunView } from "../../../shared/contract/api/fleet.ts";
 import { runVersion, standingText } from "../../../shared/texts/labels.ts";
 import { otherTrouble, runCounts, runHeadline } from "../../../shared/texts/run-headline.ts";
 import { ShopLab, SOAKING } from "./shop-lab.ts";

@@ -3,8 +3,8 @@
 import { attentionItem } from "../../../cli/commands/fleet/status-data.ts";
 import { currentStatus } from "../../../hub/views/fleet/status-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
-import type { FleetView, SiteView } from "../../../shared/api/fleet.ts";
-import type { StatusView } from "../../../shared/api/status.ts";
+import type { FleetView, SiteView } from "../../../shared/contract/api/fleet.ts";
+import type { StatusView } from "../../../shared/contract/api/status.ts";
 import { allFindings, type Card, cardsOf } from "../../../shared/findings/cards.ts";
 import { needsPerson } from "../../../shared/findings/cause.ts";
 import { detailOf } from "../../../shared/findings/causes.ts";

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { siteDetails } from "../../../shared/api/site.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { SiteEvent } from "../../../shared/messages/event.ts";
+import { siteDetails } from "../../../shared/contract/api/site.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { SiteEvent } from "../../../shared/contract/messages/event.ts";
 import { changeDetails, changeText } from "../../../shared/texts/change-text.ts";
 import { operator } from "../../cli/daily-fleet.ts";
 import { BY_ADA, ShopLab } from "./shop-lab.ts";

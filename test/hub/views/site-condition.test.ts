@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { problemsOf } from "../../../hub/alerts/problems.ts";
+import { problemsOf } from "../../../hub/features/alerts/problems.ts";
+import { fleetMetrics } from "../../../hub/features/metrics/fleet-metrics.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import type { Standing } from "../../../hub/rollout/status/standing.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
-import type { Report } from "../../../shared/messages/report.ts";
+import type { Report } from "../../../shared/contract/messages/report.ts";
 import { byKind } from "../alerts/by-kind.ts";
 import { samplesOf } from "../metrics/samples.ts";
 import { digestOf } from "../rollout/samples.ts";

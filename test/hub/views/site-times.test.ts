@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { ShopLab } from "./shop-lab.ts";
 
 test("a finding says since when a bundle is unhealthy, also after a restart of the hub", async () => {

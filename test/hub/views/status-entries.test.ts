@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { statusLines } from "../../../cli/commands/fleet/status-text.ts";
-import { commitHref } from "../../../hub/ui/parts/links.ts";
+import { commitHref } from "../../../hub/features/ui/parts/links.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
-import type { FindingView } from "../../../shared/api/finding.ts";
-import type { StatusView } from "../../../shared/api/status.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { FindingView } from "../../../shared/contract/api/finding.ts";
+import type { StatusView } from "../../../shared/contract/api/status.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { stateOf } from "../../../shared/findings/site-state.ts";
 import { orderedEntries } from "../../../shared/findings/status/arrange.ts";
 import { statusOf } from "../../../shared/findings/status/fleet-status.ts";

@@ -6,8 +6,8 @@ import { versionAccounts } from "../../../hub/views/bundles/version-accounts.ts"
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { resultOf } from "../../../hub/views/runs/rollout-details.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
-import type { SiteRow } from "../../../shared/api/site.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { SiteRow } from "../../../shared/contract/api/site.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { ZONE_LABEL } from "../../../shared/waves/time-zone.ts";
 import { ShopLab, SOAKING } from "./shop-lab.ts";
 import { attentionOf, firstCauseOf } from "./shown.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { statusData } from "../../../cli/commands/fleet/status-data.ts";
-import { NO_ALERTS, nextAlerts } from "../../../hub/alerts/next-alerts.ts";
-import { problemsOf } from "../../../hub/alerts/problems.ts";
+import { NO_ALERTS, nextAlerts } from "../../../hub/features/alerts/next-alerts.ts";
+import { problemsOf } from "../../../hub/features/alerts/problems.ts";
 import { show } from "../../promises/terminal.ts";
 import { DAY_MS, HOUR_MS } from "../crashes/crash-diary.ts";
 import { ShopLab, SOAKING } from "./shop-lab.ts";

@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
-import { fleetView as schema } from "../../../shared/api/fleet.ts";
-import type { Report } from "../../../shared/messages/report.ts";
+import { fleetView as schema } from "../../../shared/contract/api/fleet.ts";
+import type { Report } from "../../../shared/contract/messages/report.ts";
 import { digestOf } from "../rollout/samples.ts";
 import { inPhase, NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { currentStatus } from "../../../hub/views/fleet/status-view.ts";
 import { timeline } from "../../../hub/views/fleet/timeline.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { show } from "../../promises/terminal.ts";
 import { DAY, HOUR, MINUTE, OnCallLab } from "./on-call-lab.ts";
 import { statusAtHub } from "./shown.ts";

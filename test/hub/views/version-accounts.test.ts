@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { unsentRevertedStatuses } from "../../../hub/commit-status/reverted-status.ts";
+import { unsentRevertedStatuses } from "../../../hub/features/commit-status/reverted-status.ts";
 import type { CommitStatus } from "../../../hub/store/store.ts";
 import { bundleDetails } from "../../../hub/views/bundles/bundle-details.ts";
 import { versionBefore } from "../../../hub/views/bundles/version-changes.ts";
@@ -9,7 +9,7 @@ import { FleetMoment } from "../../../hub/views/pages/fleet-moment.ts";
 import { rolloutPage } from "../../../hub/views/pages/run-page.ts";
 import { searchSites } from "../../../hub/views/pages/site-search.ts";
 import { allRuns, type HubPort } from "../../../hub/views/snapshot.ts";
-import type { RunView } from "../../../shared/api/fleet.ts";
+import type { RunView } from "../../../shared/contract/api/fleet.ts";
 import { revertHeadline } from "../../../shared/texts/revert-text.ts";
 import { runHeadline } from "../../../shared/texts/run-headline.ts";
 import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { unsentStatuses } from "../../../hub/commit-status/commit-status.ts";
+import { unsentStatuses } from "../../../hub/features/commit-status/commit-status.ts";
 import type { CommitStatus } from "../../../hub/store/store.ts";
 import { bundleDetails } from "../../../hub/views/bundles/bundle-details.ts";
 import { rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
-import type { CourseView } from "../../../shared/api/promotion.ts";
+import type { CourseView } from "../../../shared/contract/api/promotion.ts";
 import { formatWaitingFile } from "../../../shared/promotion/waiting-file.ts";
 import { BY_ADA, ShopLab } from "./shop-lab.ts";
 

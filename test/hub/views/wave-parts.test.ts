@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { crashingSites, waveParts } from "../../../hub/views/pages/wave-parts.ts";
-import type { RunView, SiteView, WaveView } from "../../../shared/api/fleet.ts";
+import type { RunView, SiteView, WaveView } from "../../../shared/contract/api/fleet.ts";
 import { digestOf } from "../rollout/samples.ts";
 import { runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 

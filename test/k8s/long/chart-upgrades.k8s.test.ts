@@ -6,7 +6,8 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connect } from "../../../agent/kube/connect.ts";
 import type { Kube } from "../../../agent/kube/kube.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { describeLoss } from "../../../shared/contract/messages/losses.ts";
 import {
   formatRef,
   groupKindOf,
@@ -16,7 +17,6 @@ import {
   objectsAt,
   refOf,
 } from "../../../shared/kubernetes/kube-object.ts";
-import { describeLoss } from "../../../shared/messages/losses.ts";
 import { imagesOf } from "../../../shared/render/images.ts";
 import { deployment, siteOn } from "../../agent/reconcile/lab-site.ts";
 import { ORDER_ROOT } from "../../agent/reconcile/order.ts";

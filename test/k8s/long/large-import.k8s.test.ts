@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import { joinFile } from "../../../shared/documents/join-file.ts";
+import { joinFile } from "../../../shared/contract/documents/join-file.ts";
 import { HttpClient } from "../../../shared/http/http-client.ts";
 import { readYaml } from "../../../shared/yaml/read-yaml.ts";
 import {

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Delegation } from "../../../shared/documents/root.ts";
+import type { Delegation } from "../../../shared/contract/documents/root.ts";
 import type { Fleet } from "./fleet.ts";
 
 /** Lets the keys `pos` and `site` together sign versions of the agent. */

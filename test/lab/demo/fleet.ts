@@ -2,9 +2,9 @@ import { execFile } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { BUNDLE_NAMESPACE } from "../../../shared/contract/documents/bundle-manifest.ts";
+import type { Delegation } from "../../../shared/contract/documents/root.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
-import type { Delegation } from "../../../shared/documents/root.ts";
 
 const execute = promisify(execFile);
 

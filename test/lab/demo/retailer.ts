@@ -3,8 +3,8 @@
  * files and ten months of history. About 5 % of its sites are offline and 2 % are unhealthy.
  */
 import { setTimeout } from "node:timers/promises";
-import type { RolloutList, RunView } from "../../../shared/api/fleet.ts";
-import type { SiteList } from "../../../shared/api/site.ts";
+import type { RolloutList, RunView } from "../../../shared/contract/api/fleet.ts";
+import type { SiteList } from "../../../shared/contract/api/site.ts";
 import { DAY_MS, HOUR_MS } from "../../hub/crashes/crash-diary.ts";
 import { waitUntil } from "../../support/wait.ts";
 import type { Release } from "./retailer-repository.ts";

@@ -1,7 +1,7 @@
-import { type LogSource, selectLogs } from "../../../agent/logs/select-logs.ts";
+import { type LogSource, selectLogs } from "../../../agent/features/logs/select-logs.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
+import type { LogQuery, SiteLogs } from "../../../shared/contract/messages/site-logs.ts";
 import { formatRef } from "../../../shared/kubernetes/kube-object.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
-import type { LogQuery, SiteLogs } from "../../../shared/messages/site-logs.ts";
 import type { FakeSite } from "../../hub/engine/fake-site.ts";
 
 /** Only this bundle of the retailer allows its logs to leave the sites. */

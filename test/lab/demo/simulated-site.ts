@@ -1,13 +1,19 @@
 import type { ReconnectDelays } from "../../../agent/hub-link/backoff.ts";
 import type { Link } from "../../../agent/hub-link/link.ts";
 import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
+import { durationMs, formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import type { NewEvent } from "../../../shared/contract/messages/event.ts";
+import type { SiteFacts } from "../../../shared/contract/messages/facts.ts";
+import {
+  type Answer,
+  type Ask,
+  parseTopic,
+  type TopicKind,
+  topicOf,
+} from "../../../shared/contract/messages/protocol.ts";
+import type { Report, ReportItem } from "../../../shared/contract/messages/report.ts";
+import type { SiteObjects } from "../../../shared/contract/messages/site-objects.ts";
 import { connectPassword } from "../../../shared/crypto/connect-password.ts";
-import { durationMs, formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import type { NewEvent } from "../../../shared/messages/event.ts";
-import type { SiteFacts } from "../../../shared/messages/facts.ts";
-import { type Answer, type Ask, parseTopic, type TopicKind, topicOf } from "../../../shared/messages/protocol.ts";
-import type { Report, ReportItem } from "../../../shared/messages/report.ts";
-import type { SiteObjects } from "../../../shared/messages/site-objects.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import { VERSION } from "../../../shared/version.ts";

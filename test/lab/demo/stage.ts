@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { EventView, FleetView, RunView, SiteView } from "../../../shared/api/fleet.ts";
-import type { Delegation } from "../../../shared/documents/root.ts";
+import type { EventView, FleetView, RunView, SiteView } from "../../../shared/contract/api/fleet.ts";
+import type { Delegation } from "../../../shared/contract/documents/root.ts";
 import { freePort } from "../../support/free-port.ts";
 import { waitUntil } from "../../support/wait.ts";
 import { createRepository } from "../git/repository.ts";

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import type { BundleView, FleetView } from "../../../shared/api/fleet.ts";
+import type { BundleView, FleetView } from "../../../shared/contract/api/fleet.ts";
 import { commitFiles } from "../git/repository.ts";
 import { ask } from "./cluster.ts";
 import { lastRun, type Site, type Stage, siteOf, until } from "./stage.ts";

@@ -1,7 +1,7 @@
 /** In this story, the retailer releases a good version, and then a bad one. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { RunView } from "../../../shared/api/fleet.ts";
+import type { RunView } from "../../../shared/contract/api/fleet.ts";
 import { releaseOf, rollOut } from "./retailer.ts";
 import { storeAt } from "./shops.ts";
 import type { SimulatedFleet } from "./simulated-fleet.ts";

@@ -1,12 +1,12 @@
 /** This file plays a new machine that asks a hub to join, without an agent or a cluster. */
 
 import { randomBytes } from "node:crypto";
+import type { JoinStatement } from "../../../shared/contract/messages/join.ts";
 import { generateAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { joinRequestFor, joinToken } from "../../../shared/crypto/join-secret.ts";
 import { ed25519FromSeed } from "../../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey, type PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
 import { type HttpClient, readBody } from "../../../shared/http/http-client.ts";
-import type { JoinStatement } from "../../../shared/messages/join.ts";
 import { VERSION } from "../../../shared/version.ts";
 
 export type Machine = Pick<JoinStatement, "reportKey" | "box" | "agent" | "hostname">;

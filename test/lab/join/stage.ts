@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { joinFile } from "../../../shared/documents/join-file.ts";
-import type { Delegation } from "../../../shared/documents/root.ts";
+import { joinFile } from "../../../shared/contract/documents/join-file.ts";
+import type { Delegation } from "../../../shared/contract/documents/root.ts";
+import type { JoinStatement } from "../../../shared/contract/messages/join.ts";
 import { HttpClient, readBody } from "../../../shared/http/http-client.ts";
-import type { JoinStatement } from "../../../shared/messages/join.ts";
 import { readYaml } from "../../../shared/yaml/read-yaml.ts";
 import { freePort } from "../../support/free-port.ts";
 import { type Fleet, makeFleet } from "../demo/fleet.ts";

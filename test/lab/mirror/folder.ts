@@ -4,9 +4,9 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { compressZstd } from "../../../shared/files/zstd.ts";
 import {
   type MirrorIndex,

@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import type { EventList, EventView, FleetView, SiteView } from "../../../shared/api/fleet.ts";
+import type { EventList, EventView, FleetView, SiteView } from "../../../shared/contract/api/fleet.ts";
 import { type JsonObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { VERSION } from "../../../shared/version.ts";
 import { PostgresServer } from "../../contract/store/postgres-server.ts";

@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect } from "vitest";
-import type { EventList } from "../../../shared/api/fleet.ts";
+import type { EventList } from "../../../shared/contract/api/fleet.ts";
 import { type JsonObject, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { startFakeRegistry } from "../../cli/build/fake-registry.ts";
 import { PostgresServer, program } from "../../contract/store/postgres-server.ts";

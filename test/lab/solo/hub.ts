@@ -1,9 +1,7 @@
 import type { Bus } from "../../../hub/broker/bus.ts";
 import { embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
-import { encodeFrame, openFrame } from "../../../shared/crypto/signed-message.ts";
-import type { PrivateKey, PublicKey } from "../../../shared/crypto/ssh-public-key.ts";
-import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
-import { type EventBatch, eventBatch } from "../../../shared/messages/event.ts";
+import { stringifySorted } from "../../../shared/contract/documents/canonical-json.ts";
+import { type EventBatch, eventBatch } from "../../../shared/contract/messages/event.ts";
 import {
   type Answer,
   answer,
@@ -14,8 +12,10 @@ import {
   parseTopic,
   type TopicKind,
   topicOf,
-} from "../../../shared/messages/protocol.ts";
-import { type Report, report } from "../../../shared/messages/report.ts";
+} from "../../../shared/contract/messages/protocol.ts";
+import { type Report, report } from "../../../shared/contract/messages/report.ts";
+import { encodeFrame, openFrame } from "../../../shared/crypto/signed-message.ts";
+import type { PrivateKey, PublicKey } from "../../../shared/crypto/ssh-public-key.ts";
 import { keys } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
 

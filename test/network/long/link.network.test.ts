@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import { expect, test } from "vitest";
-import type { SiteDetails } from "../../../shared/api/site.ts";
+import type { SiteDetails } from "../../../shared/contract/api/site.ts";
 import type { LabShop } from "../../lab/network/lab.ts";
 import type { NetworkOptions } from "../../lab/network/shop-network.ts";
 import { waitFor } from "../../support/wait.ts";

@@ -3,7 +3,7 @@
  * replaces all Pods and calls the Services. `SKERRY_LOSS_SEEDS=100-139` draws other versions.
  */
 import { expect, test } from "vitest";
-import { describeLoss } from "../../../shared/messages/losses.ts";
+import { describeLoss } from "../../../shared/contract/messages/losses.ts";
 import { seeded } from "../../support/clock.ts";
 import { drawShop, drawVersion, manifestsOf, operatedObjects, SERVER, type ShopFiles } from "../loss-edits.ts";
 import { useShop } from "../shop.ts";

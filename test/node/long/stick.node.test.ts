@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { EventView } from "../../../shared/api/fleet.ts";
+import type { EventView } from "../../../shared/contract/api/fleet.ts";
 import { CHECKOUT, pushHub } from "../agent-image.ts";
 import { useShop } from "../shop.ts";
 import { eventually } from "../wait.ts";

@@ -1,10 +1,10 @@
-import type { SiteBundle } from "../../../agent/adopt/choose-adoption.ts";
-import { driveChoices } from "../../../agent/adopt/drive-choices.ts";
+import type { SiteBundle } from "../../../agent/features/adopt/choose-adoption.ts";
+import { driveChoices } from "../../../agent/features/adopt/drive-choices.ts";
 import type { Adoption } from "../../../agent/store/store.ts";
 import { remainingSteps } from "../../../agent/target/active-adoption.ts";
 import { assignedByDrive, earlierRecordsFor } from "../../../hub/engine/drives.ts";
-import { compareVersionOrder, formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import { type DriveAssignment, driveAssignment } from "../../../shared/messages/drive.ts";
+import { compareVersionOrder, formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import { type DriveAssignment, driveAssignment } from "../../../shared/contract/messages/drive.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
 import { ScenarioSite } from "../../hub/rollout/scenario-site.ts";
 import type { TableSite } from "../../hub/rollout/tables/table-site.ts";

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import type { JoinStatement } from "../../../shared/contract/messages/join.ts";
 import {
   joinRequestFor,
   joinToken,
@@ -6,7 +7,6 @@ import {
   openJoinRequest,
   parseStatement,
 } from "../../../shared/crypto/join-secret.ts";
-import type { JoinStatement } from "../../../shared/messages/join.ts";
 import { keys, line } from "../../support/fleet.ts";
 import { thrownCode } from "../../support/thrown.ts";
 

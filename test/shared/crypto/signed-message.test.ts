@@ -3,6 +3,7 @@ import { sign } from "node:crypto";
 import { join } from "node:path";
 import { deflateRawSync } from "node:zlib";
 import { afterAll, describe, expect, it } from "vitest";
+import { compressionDictionary } from "../../../shared/contract/messages/compression-dictionary.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import {
   encodeFrame,
@@ -16,7 +17,6 @@ import {
 import { ed25519FromSeed, parsePrivateKey } from "../../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey } from "../../../shared/crypto/ssh-public-key.ts";
 import { signedData } from "../../../shared/crypto/sshsig.ts";
-import { compressionDictionary } from "../../../shared/messages/compression-dictionary.ts";
 import { mayBeMisread } from "../../support/misread.ts";
 import { fc } from "../../support/property.ts";
 import { inflationBomb } from "./inflation-bomb.ts";

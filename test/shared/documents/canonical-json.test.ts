@@ -4,7 +4,7 @@ import {
   equalJson,
   parseCanonicalJson,
   stringifySorted,
-} from "../../../shared/documents/canonical-json.ts";
+} from "../../../shared/contract/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { mayBeMisread } from "../../support/misread.ts";
 import { fc } from "../../support/property.ts";

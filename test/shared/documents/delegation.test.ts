@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { delegationFor } from "../../../shared/documents/root.ts";
+import { delegationFor } from "../../../shared/contract/documents/root.ts";
 import { rootDocument } from "../../support/fleet.ts";
 import { fc } from "../../support/property.ts";
 

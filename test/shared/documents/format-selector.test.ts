@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { formatSelector } from "../../../shared/documents/format-selector.ts";
-import { parseSelector } from "../../../shared/documents/parse-selector.ts";
+import { formatSelector } from "../../../shared/contract/documents/format-selector.ts";
+import { parseSelector } from "../../../shared/contract/documents/parse-selector.ts";
 
 it.each(["ring=lab", "ring!=lab,region in (north,south),!retired,till", "role notin (a,b)", ""])(
   "writes %j as it is read",

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { type JoinFile, joinFile } from "../../../shared/documents/join-file.ts";
-import { validationIssues } from "../../../shared/documents/validate.ts";
-import { joinAnswer } from "../../../shared/messages/join.ts";
+import { type JoinFile, joinFile } from "../../../shared/contract/documents/join-file.ts";
+import { validationIssues } from "../../../shared/contract/documents/validate.ts";
+import { joinAnswer } from "../../../shared/contract/messages/join.ts";
 
 const file: JoinFile = {
   kind: "Join/v1",

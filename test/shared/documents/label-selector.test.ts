@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import type { LabelSelector, Labels } from "../../../shared/documents/schema-types.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import type { LabelSelector, Labels } from "../../../shared/contract/documents/schema-types.ts";
 import { fc } from "../../support/property.ts";
 
 /** A slow and simple implementation: one line for each sentence of the Kubernetes documentation. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { parseSelector } from "../../../shared/documents/parse-selector.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { parseSelector } from "../../../shared/contract/documents/parse-selector.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { labelSelector } from "../../lab/kube/selectors.ts";
 import { fc } from "../../support/property.ts";

@@ -14,7 +14,7 @@ import {
   timestamp,
   type VersionOrder,
   version,
-} from "../../../shared/documents/schema-types.ts";
+} from "../../../shared/contract/documents/schema-types.ts";
 import { fc } from "../../support/property.ts";
 
 const accepts = (schema: z.core.$ZodType, text: string) => z.safeParse(schema, text).success;

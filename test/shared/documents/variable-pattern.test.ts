@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { fitsPattern, patternProblem } from "../../../shared/documents/variable-pattern.ts";
+import { fitsPattern, patternProblem } from "../../../shared/contract/documents/variable-pattern.ts";
 import { fc } from "../../support/property.ts";
 
 describe("a pattern", () => {

@@ -1,6 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { validate } from "../../../shared/documents/validate.ts";
-import { type VariableDeclaration, valueProblem, variableDeclaration } from "../../../shared/documents/variable.ts";
+import { validate } from "../../../shared/contract/documents/validate.ts";
+import {
+  type VariableDeclaration,
+  valueProblem,
+  variableDeclaration,
+} from "../../../shared/contract/documents/variable.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { thrownBy } from "../../support/thrown.ts";
 

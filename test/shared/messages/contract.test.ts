@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { assignmentSet } from "../../../shared/messages/assignment.ts";
-import { visit } from "../../../shared/messages/drive.ts";
-import { eventBatch } from "../../../shared/messages/event.ts";
-import { ack, answer, ask, hello, identify, presence } from "../../../shared/messages/protocol.ts";
-import { report } from "../../../shared/messages/report.ts";
+import { assignmentSet } from "../../../shared/contract/messages/assignment.ts";
+import { visit } from "../../../shared/contract/messages/drive.ts";
+import { eventBatch } from "../../../shared/contract/messages/event.ts";
+import { ack, answer, ask, hello, identify, presence } from "../../../shared/contract/messages/protocol.ts";
+import { report } from "../../../shared/contract/messages/report.ts";
 import { changesSinceRecord, fieldsOf, strictPlaces } from "../../support/schema-growth.ts";
 
 const FROM_SITES = { hello, presence, report, eventBatch, answer, visit };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { packetSizeLimit } from "../../../shared/messages/packet-size-limit.ts";
+import { packetSizeLimit } from "../../../shared/contract/messages/packet-size-limit.ts";
 import { header } from "../../hub/broker/raw.ts";
 import { fc } from "../../support/property.ts";
 

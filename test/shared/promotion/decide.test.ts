@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { CourseState } from "../../../shared/api/promotion.ts";
+import type { CourseState } from "../../../shared/contract/api/promotion.ts";
 import { type Change, decidePromotions, type PromotionInput } from "../../../shared/promotion/decide.ts";
 import type { PathVersion } from "../../../shared/verify/upgrade-path.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import type { Json, JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { BUNDLE_LABEL, render } from "../../../shared/render/render.ts";
 import { deployment, IMAGE, OTHER, object, overlaid, refusal, rendered } from "./sample.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
-import type { VariableDeclaration } from "../../../shared/documents/variable.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import type { LabelSelector } from "../../../shared/contract/documents/schema-types.ts";
+import type { VariableDeclaration } from "../../../shared/contract/documents/variable.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { type BundleDraft, renderForBuild } from "../../../shared/render/render-for-build.ts";
 import { sampleValues } from "../../../shared/render/sample-values.ts";

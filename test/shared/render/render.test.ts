@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { stringifySorted } from "../../../shared/contract/documents/canonical-json.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
 import type { Json, JsonObject } from "../../../shared/kubernetes/kube-object.ts";
 import { configReadsOf } from "../../../shared/render/config-readers.ts";
 import { BUNDLE_LABEL } from "../../../shared/render/render.ts";

@@ -1,5 +1,5 @@
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import type { Delegation } from "../../../shared/documents/root.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import type { Delegation } from "../../../shared/contract/documents/root.ts";
 import { AppError } from "../../../shared/errors.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { type RenderedBundle, type RenderInputs, render } from "../../../shared/render/render.ts";

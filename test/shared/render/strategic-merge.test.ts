@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
+import { stringifySorted } from "../../../shared/contract/documents/canonical-json.ts";
 import type { Json, JsonObject } from "../../../shared/kubernetes/kube-object.ts";
 import { strategicMerge } from "../../../shared/render/strategic-merge.ts";
 import { object, refusal } from "./sample.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { stringifySorted } from "../../../shared/contract/documents/canonical-json.ts";
+import type { VariableValues } from "../../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
-import type { VariableValues } from "../../../shared/documents/schema-types.ts";
 import type { Json } from "../../../shared/kubernetes/kube-object.ts";
 import { render } from "../../../shared/render/render.ts";
 import { resolveVariables } from "../../../shared/render/variable-values.ts";

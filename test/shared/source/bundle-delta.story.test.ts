@@ -1,8 +1,8 @@
 import { zstdCompressSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import {
   changedFiles,

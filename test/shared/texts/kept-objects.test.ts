@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { SiteView } from "../../../shared/api/fleet.ts";
+import type { SiteView } from "../../../shared/contract/api/fleet.ts";
 import { keptGroups } from "../../../shared/texts/kept-objects.ts";
 
 const kept = (object: string) => ({ bundle: "sign", object, message: "is kept" });

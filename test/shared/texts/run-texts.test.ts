@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { RunView } from "../../../shared/api/fleet.ts";
+import type { RunView } from "../../../shared/contract/api/fleet.ts";
 import { waveState } from "../../../shared/texts/gate-text.ts";
 import { fleetVerbEffect, verbEffect } from "../../../shared/texts/verb-effect.ts";
 

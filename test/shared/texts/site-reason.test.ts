@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
-import type { BlockReason } from "../../../shared/messages/blocked.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import type { BlockReason } from "../../../shared/contract/messages/blocked.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { isPresentFailure } from "../../../shared/texts/labels.ts";
 import { digestOf } from "../../hub/rollout/samples.ts";
 import { siteOf, snapshotOf } from "../../hub/views/sample.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
+import { stringifySorted } from "../../../shared/contract/documents/canonical-json.ts";
+import type { AssignmentSet } from "../../../shared/contract/messages/assignment.ts";
+import { FRAME_NAMESPACE, topicOf } from "../../../shared/contract/messages/protocol.ts";
 import { encodeFrame } from "../../../shared/crypto/signed-message.ts";
 import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
-import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
-import type { AssignmentSet } from "../../../shared/messages/assignment.ts";
-import { FRAME_NAMESPACE, topicOf } from "../../../shared/messages/protocol.ts";
 import { verifyAssignment } from "../../../shared/verify/assignment.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import { keys, rootDocument, trustedRoot } from "../../support/fleet.ts";

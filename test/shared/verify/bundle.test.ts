@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
+import { BUNDLE_NAMESPACE, type BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
+import type { Delegation } from "../../../shared/contract/documents/root.ts";
+import type { BundleFlag } from "../../../shared/contract/messages/report.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { BUNDLE_NAMESPACE, type BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import type { Delegation } from "../../../shared/documents/root.ts";
 import { AppError } from "../../../shared/errors.ts";
-import type { BundleFlag } from "../../../shared/messages/report.ts";
 import {
   currentFlags,
   earliestStart,

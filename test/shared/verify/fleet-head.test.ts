@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { FleetHead } from "../../../shared/documents/fleet-head.ts";
-import type { VersionOrder } from "../../../shared/documents/schema-types.ts";
+import type { FleetHead } from "../../../shared/contract/documents/fleet-head.ts";
+import type { VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
 import { freshness, type SourceContents, verifyFleetHead } from "../../../shared/verify/fleet-head.ts";
 import { CREATED, keys, rootDocument, sign, signedHead, trustedRoot } from "../../support/fleet.ts";
 import { thrownCode } from "../../support/thrown.ts";

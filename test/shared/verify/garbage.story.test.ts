@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
+import { BUNDLE_NAMESPACE } from "../../../shared/contract/documents/bundle-manifest.ts";
+import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { HEAD_NAMESPACE } from "../../../shared/contract/documents/fleet-head.ts";
+import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../../shared/contract/documents/rollout-authorization.ts";
+import { ROOT_NAMESPACE } from "../../../shared/contract/documents/root.ts";
+import { SITE_NAMESPACE } from "../../../shared/contract/documents/site-record.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
-import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
-import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
-import { HEAD_NAMESPACE } from "../../../shared/documents/fleet-head.ts";
-import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../../shared/documents/rollout-authorization.ts";
-import { ROOT_NAMESPACE } from "../../../shared/documents/root.ts";
-import { SITE_NAMESPACE } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import type { SignedDocument } from "../../../shared/ports.ts";
 import { verifyManifest } from "../../../shared/verify/bundle.ts";

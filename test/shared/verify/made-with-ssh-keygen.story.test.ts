@@ -5,9 +5,9 @@ import { cp, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { BUNDLE_NAMESPACE } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { verifyDsse } from "../../../shared/crypto/dsse.ts";
 import { type PublicKey, parsePublicKey, publicKeyOf } from "../../../shared/crypto/ssh-public-key.ts";
-import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
 import { buildAndSign, fleetFixture } from "../../cli/fleet-fixture.ts";
 import { skipUnless } from "../../support/skip-unless.ts";
 

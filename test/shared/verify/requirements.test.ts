@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { VersionOrder } from "../../../shared/documents/schema-types.ts";
+import type { VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
 import {
   brokenRequirement,
   type CommittedVersion,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
+import type { RootDocument } from "../../../shared/contract/documents/root.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../../shared/crypto/ssh-private-key.ts";
 import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
-import type { RootDocument } from "../../../shared/documents/root.ts";
 import type { SignedDocument } from "../../../shared/ports.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import { extendRootChain } from "../../../shared/verify/root-chain.ts";

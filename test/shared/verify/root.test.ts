@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import type { Delegation } from "../../../shared/contract/documents/root.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { Delegation } from "../../../shared/documents/root.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { verifyNextRoot, verifyPinnedRoot } from "../../../shared/verify/root.ts";
 import { keys, line, rootDocument, signedRoot, trustedRoot } from "../../support/fleet.ts";

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { signSsh } from "../../../cli/sign/sign-ssh.ts";
+import { BUNDLE_NAMESPACE } from "../../../shared/contract/documents/bundle-manifest.ts";
 import {
   isSecurityKey,
   type PrivateKey,
   type PublicKey,
   parsePublicKey,
 } from "../../../shared/crypto/ssh-public-key.ts";
-import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { verifyManifest } from "../../../shared/verify/bundle.ts";
 import { verifyNextRoot } from "../../../shared/verify/root.ts";

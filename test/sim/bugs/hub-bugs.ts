@@ -10,7 +10,7 @@ import { LeaderLease } from "../../../hub/store/leader-lease.ts";
 import type { Batch } from "../../../hub/store/store.ts";
 import type * as states from "../../../hub/views/dependencies/dependency-states.ts";
 import type * as detector from "../../../hub/views/findings/detector.ts";
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
 /** Bugs in the messages between hub and sites, and in what the hub stores. */

@@ -1,4 +1,4 @@
-import type * as heldOf from "../../../agent/hold/maintenance-hold.ts";
+import type * as heldOf from "../../../agent/features/hold/maintenance-hold.ts";
 import type { BundleState } from "../../../agent/store/store.ts";
 import type * as holdOf from "../../../agent/target/bundle-state.ts";
 import type * as wantedOf from "../../../agent/target/desired-state.ts";
@@ -138,7 +138,7 @@ export const SITE_BUGS: readonly PlantedBug[] = [
     rollout: AT_ONCE,
     often: ["site-held"],
     functions: {
-      "agent/hold/maintenance-hold.ts remainingMs": (): typeof heldOf.remainingMs => (held) =>
+      "agent/features/hold/maintenance-hold.ts remainingMs": (): typeof heldOf.remainingMs => (held) =>
         held === null ? 0 : Number.POSITIVE_INFINITY,
     },
   },

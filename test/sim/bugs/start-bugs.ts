@@ -9,7 +9,7 @@ import type * as verbs from "../../../hub/rollout/requests/apply-verb.ts";
 import type * as approvalOf from "../../../hub/rollout/requests/approvals.ts";
 import type * as fileOf from "../../../hub/rollout/requests/file-change.ts";
 import type * as verbOf from "../../../hub/rollout/requests/verb-rules.ts";
-import type * as reportOf from "../../../shared/messages/report.ts";
+import type * as reportOf from "../../../shared/contract/messages/report.ts";
 import type * as userRoles from "../../../shared/user-roles.ts";
 import { AT_ONCE, WITH_WINDOWS } from "../people/rollout-files.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
@@ -135,7 +135,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "reports with other values count",
     breaks: ["evidence", "gate", "stopped"],
     functions: {
-      "shared/messages/report.ts isReportOf":
+      "shared/contract/messages/report.ts isReportOf":
         (real: typeof reportOf.isReportOf): typeof reportOf.isReportOf =>
         (item, state) =>
           real(item, { ...state, values: item.values }),

@@ -1,5 +1,5 @@
 import type { Assigned } from "../../../hub/fleet/site.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { type Facts, hasAccepted, mayHaveLeft, type ObservedRun } from "./facts.ts";
 import { checkPace } from "./pace.ts";
 import { checkReady } from "./readiness.ts";

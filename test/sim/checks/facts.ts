@@ -1,9 +1,9 @@
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import type { SiteAssignment } from "../../../hub/store/store.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { Report } from "../../../shared/messages/report.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { compareVersionOrder, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { Report } from "../../../shared/contract/messages/report.ts";
 import type { Invariant } from "./invariants.ts";
 import type { OperatorRequests } from "./operator-requests.ts";
 

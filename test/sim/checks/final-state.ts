@@ -1,8 +1,8 @@
 import type { Reason } from "../../../hub/rollout/model/reason.ts";
 import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
-import type { RunStatus } from "../../../shared/api/run-status.ts";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
-import { isHealthy } from "../../../shared/messages/report.ts";
+import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
+import { isHealthy } from "../../../shared/contract/messages/report.ts";
 import type { Hosts } from "../hub/hub-host.ts";
 import type { MemoryStore } from "../hub/memory-store.ts";
 import type { SimContext } from "../sim-context.ts";

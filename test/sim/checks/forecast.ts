@@ -1,9 +1,9 @@
 import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
 import { runViews } from "../../../hub/views/fleet/fleet-view.ts";
 import type { HubPort } from "../../../hub/views/snapshot.ts";
-import type { Forecast } from "../../../shared/api/forecast.ts";
+import type { Forecast } from "../../../shared/contract/api/forecast.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
 import { createPlan } from "../../../shared/waves/create-plan.ts";
 import { planForecast, plannedTarget } from "../../../shared/waves/plan-forecast.ts";

@@ -1,4 +1,4 @@
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { type Facts, isCurrent, isWaiting, mayBeAhead, type ObservedAssignment, type ObservedRun } from "./facts.ts";
 
 const MINUTE_MS = 60_000;

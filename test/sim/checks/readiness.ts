@@ -1,6 +1,6 @@
 import type { Phase } from "../../../hub/rollout/model/run.ts";
-import { compareVersionOrder, durationMs, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { Report } from "../../../shared/messages/report.ts";
+import { compareVersionOrder, durationMs, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { Report } from "../../../shared/contract/messages/report.ts";
 import { minCount } from "../../../shared/waves/percent.ts";
 import type { Facts, ObservedRun } from "./facts.ts";
 

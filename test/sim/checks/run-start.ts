@@ -1,5 +1,5 @@
-import { writtenWaves } from "../../../shared/documents/rollout.ts";
-import { durationMs, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { writtenWaves } from "../../../shared/contract/documents/rollout.ts";
+import { durationMs, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { type Facts, mayHaveLeft, type ObservedRun, provenFrom } from "./facts.ts";
 
 /** What a run and its waves wait for besides reports: commits, other runs and people. */

@@ -1,9 +1,9 @@
 import type { AgentStore, BundleState, Revision } from "../../../agent/store/store.ts";
 import type { Start } from "../../../agent/target/start-checks.ts";
-import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
-import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
-import type { AssignmentSet } from "../../../shared/messages/assignment.ts";
-import type { SiteEvent } from "../../../shared/messages/event.ts";
+import { stringifySorted } from "../../../shared/contract/documents/canonical-json.ts";
+import { compareVersionOrder, type VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
+import type { AssignmentSet } from "../../../shared/contract/messages/assignment.ts";
+import type { SiteEvent } from "../../../shared/contract/messages/event.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
 import type { Facts } from "./facts.ts";
 

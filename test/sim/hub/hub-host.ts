@@ -1,7 +1,7 @@
 import { MAX_IDLE_MS } from "../../../hub/engine/decide.ts";
 import { Engine } from "../../../hub/engine/engine.ts";
 import { EngineState } from "../../../hub/engine/engine-state.ts";
-import { HubCounters } from "../../../hub/metrics/counters.ts";
+import { HubCounters } from "../../../hub/features/metrics/counters.ts";
 import { acquireLease } from "../../../hub/store/leader-lease.ts";
 import type { Batch, Store, Writer } from "../../../hub/store/store.ts";
 import { dependencyStates } from "../../../hub/views/dependencies/dependency-states.ts";

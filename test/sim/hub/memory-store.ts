@@ -1,5 +1,5 @@
 import { markRestored } from "../../../hub/admin/restore-command.ts";
-import type { BundleCrashes } from "../../../hub/crashes/crash-entry.ts";
+import type { BundleCrashes } from "../../../hub/features/crashes/crash-entry.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
 import type { EndedFault, TroubleTimes } from "../../../hub/fleet/trouble-times.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";

@@ -1,6 +1,6 @@
 import type { Bus, BusEvents } from "../../../hub/broker/bus.ts";
+import { parseTopic, type TopicKind, topicOf } from "../../../shared/contract/messages/protocol.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { parseTopic, type TopicKind, topicOf } from "../../../shared/messages/protocol.ts";
 import { FLEET, type SimContext } from "../sim-context.ts";
 
 /** The connection of a site, as the broker knows it. */

@@ -5,8 +5,8 @@ import type {
   RolloutFile,
   BundleVersion as SeenVersion,
 } from "../../../hub/repository/repository-state.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import type { SignedDocument } from "../../../shared/ports.ts";
 import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";

@@ -6,9 +6,9 @@
 import { courseOf } from "../../../hub/rollout/facts/run-course.ts";
 import { oldestFirst } from "../../../hub/rollout/model/archived-run.ts";
 import type { RolloutChange } from "../../../hub/rollout/requests/apply-file.ts";
-import type { CourseView } from "../../../shared/api/promotion.ts";
+import type { CourseView } from "../../../shared/contract/api/promotion.ts";
+import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import {
   type Change,
   decidePromotions,

@@ -1,5 +1,5 @@
 import { reportIntervalMs } from "../../../agent/target/active-adoption.ts";
-import { parseTopic } from "../../../shared/messages/protocol.ts";
+import { parseTopic } from "../../../shared/contract/messages/protocol.ts";
 import { VERSION } from "../../../shared/version.ts";
 import type { FakeSite } from "../../hub/engine/fake-site.ts";
 import { HubLab } from "../../hub/engine/hub-lab.ts";

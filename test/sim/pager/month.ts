@@ -8,7 +8,7 @@ import { rememberOutages } from "../../../hub/fleet/trouble-record.ts";
 import { TroubleWatch } from "../../../hub/process/trouble-watch.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { siteOf, snapshotOf } from "../../hub/views/sample.ts";
 import { quiet } from "../../support/quiet-log.ts";

@@ -1,5 +1,5 @@
-import { NO_ALERTS, nextAlerts, subjectsOf, unsentAlerts, withSent } from "../../../hub/alerts/next-alerts.ts";
-import { problemsOf } from "../../../hub/alerts/problems.ts";
+import { NO_ALERTS, nextAlerts, subjectsOf, unsentAlerts, withSent } from "../../../hub/features/alerts/next-alerts.ts";
+import { problemsOf } from "../../../hub/features/alerts/problems.ts";
 import type { Alert } from "../../../hub/store/alert-state.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import type { Limits, Told } from "./oracle.ts";

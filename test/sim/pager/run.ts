@@ -1,6 +1,6 @@
 /** Prints the messages that a pager gets in a simulated month. `--help` lists the options. */
 import { Command } from "commander";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { playMonth } from "./month.ts";
 import type { Limits, Oracle } from "./oracle.ts";
 import { playReleases } from "./release-month.ts";

@@ -1,8 +1,8 @@
 import { applyMessage } from "../../../hub/fleet/apply-message.ts";
 import { recordRestart } from "../../../hub/fleet/reconnects.ts";
 import type { RolloutChange } from "../../../hub/rollout/requests/apply-file.ts";
+import type { Labels } from "../../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { Labels } from "../../../shared/documents/schema-types.ts";
 import { VERSION } from "../../../shared/version.ts";
 import { memberOf, specOf, targetOf } from "../../hub/rollout/samples.ts";
 import { TableHub } from "../../hub/rollout/tables/table-hub.ts";

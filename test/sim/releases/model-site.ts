@@ -1,8 +1,8 @@
 import { reportIntervalMs } from "../../../agent/target/active-adoption.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { Assignment, AssignmentSet } from "../../../shared/contract/messages/assignment.ts";
+import type { Report, ReportedState, ReportItem } from "../../../shared/contract/messages/report.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { Assignment, AssignmentSet } from "../../../shared/messages/assignment.ts";
-import type { Report, ReportedState, ReportItem } from "../../../shared/messages/report.ts";
 
 export interface Timing {
   holdForMs: number;

@@ -1,5 +1,5 @@
 import { load } from "js-yaml";
-import { rolloutYaml } from "../../../cli/import/convert/rollout.ts";
+import { rolloutYaml } from "../../../cli/features/import/convert/rollout.ts";
 import { firstRolloutYaml } from "../../../cli/release/first-files.ts";
 
 /** These are the rollout files that `skerry release` and `skerry import` write. */

@@ -1,5 +1,5 @@
 import { missingAtStart, withGap } from "../../../hub/fleet/gaps.ts";
-import type { Labels } from "../../../shared/documents/schema-types.ts";
+import type { Labels } from "../../../shared/contract/documents/schema-types.ts";
 import { ModelFleet } from "./model-fleet.ts";
 import type { ModelSite } from "./model-site.ts";
 import { Shop } from "./shop.ts";

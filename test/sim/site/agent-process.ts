@@ -1,4 +1,4 @@
-import type { HoldTracker } from "../../../agent/hold/hold-tracker.ts";
+import type { HoldTracker } from "../../../agent/features/hold/hold-tracker.ts";
 import type { HubSession } from "../../../agent/hub-link/hub-session.ts";
 import type { UnnumberedReport } from "../../../agent/hub-link/report.ts";
 import type { SimBundle } from "./sim-bundle.ts";

@@ -1,7 +1,7 @@
 import type { UnnumberedReport } from "../../../agent/hub-link/report.ts";
-import { shortenDigest, type VersionOrder } from "../../../shared/documents/schema-types.ts";
-import type { AssignmentSet } from "../../../shared/messages/assignment.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import { shortenDigest, type VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
+import type { AssignmentSet } from "../../../shared/contract/messages/assignment.ts";
+import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
 
 /** Constant, because a change would cause a new report. */

@@ -1,5 +1,5 @@
+import type { AssignmentSet } from "../../../shared/contract/messages/assignment.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
-import type { AssignmentSet } from "../../../shared/messages/assignment.ts";
 import type { SimContext } from "../sim-context.ts";
 import { behaviourOf, REFUSED_WITH, type Version } from "../versions.ts";
 

@@ -1,4 +1,4 @@
-import { HoldTracker } from "../../../agent/hold/hold-tracker.ts";
+import { HoldTracker } from "../../../agent/features/hold/hold-tracker.ts";
 import type { AgentStore, HoldRequest } from "../../../agent/store/store.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import type { SimContext } from "../sim-context.ts";

@@ -1,7 +1,7 @@
 import { nextDelay } from "../../../agent/hub-link/backoff.ts";
 import type { Link } from "../../../agent/hub-link/link.ts";
+import type { TopicKind } from "../../../shared/contract/messages/protocol.ts";
 import { AppError } from "../../../shared/errors.ts";
-import type { TopicKind } from "../../../shared/messages/protocol.ts";
 import type { Session, SimBroker } from "../hub/sim-broker.ts";
 import type { SimContext } from "../sim-context.ts";
 

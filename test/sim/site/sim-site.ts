@@ -5,13 +5,17 @@ import type { Trust } from "../../../agent/sources/trust.ts";
 import type { AgentStore, VersionMarks } from "../../../agent/store/store.ts";
 import { reportIntervalMs } from "../../../agent/target/active-adoption.ts";
 import { type TrustedTime, trustedTime } from "../../../agent/target/trusted-time.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";
+import type { AssignmentSet } from "../../../shared/contract/messages/assignment.ts";
+import type { TopicKind } from "../../../shared/contract/messages/protocol.ts";
+import type { Report } from "../../../shared/contract/messages/report.ts";
+import {
+  describeSuspensions,
+  type ReportedSuspension,
+  suspensionsOf,
+} from "../../../shared/contract/messages/suspension.ts";
 import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import type { AssignmentSet } from "../../../shared/messages/assignment.ts";
-import type { TopicKind } from "../../../shared/messages/protocol.ts";
-import type { Report } from "../../../shared/messages/report.ts";
-import { describeSuspensions, type ReportedSuspension, suspensionsOf } from "../../../shared/messages/suspension.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import type { VerifiedSiteRecord } from "../../../shared/verify/site-record.ts";

@@ -1,6 +1,6 @@
 import type { Connection, ConnectionEvents } from "../../../../agent/hub-link/reconnect.ts";
 import type { Bus, BusEvents } from "../../../../hub/broker/bus.ts";
-import { parseTopic } from "../../../../shared/messages/protocol.ts";
+import { parseTopic } from "../../../../shared/contract/messages/protocol.ts";
 import type { Schedule } from "./sim-time.ts";
 
 /** One way, ms. */

@@ -7,7 +7,7 @@ import { availableVerbs } from "../../../../hub/rollout/requests/verb-rules.ts";
 import { describeStatus } from "../../../../hub/rollout/status/run-status.ts";
 import type { Standing } from "../../../../hub/rollout/status/standing.ts";
 import type { RunState } from "../../../../hub/rollout/step.ts";
-import type { Assignment } from "../../../../shared/messages/assignment.ts";
+import type { Assignment } from "../../../../shared/contract/messages/assignment.ts";
 import type { TableFleet } from "./events.ts";
 import type { TableHub } from "./table-hub.ts";
 import type { TableSite } from "./table-site.ts";

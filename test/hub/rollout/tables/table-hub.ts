@@ -1,6 +1,6 @@
 import { expect } from "vitest";
-import { pauseRuns } from "../../../../hub/crashes/crash-pause.ts";
 import { type Decision, type DecisionInput, decide } from "../../../../hub/engine/decide.ts";
+import { pauseRuns } from "../../../../hub/features/crashes/crash-pause.ts";
 import { versionKey } from "../../../../hub/fleet/commits.ts";
 import type { ArchivedRun } from "../../../../hub/rollout/model/archived-run.ts";
 import type { Run } from "../../../../hub/rollout/model/run.ts";
@@ -19,7 +19,7 @@ import { revertBundle } from "../../../../hub/rollout/requests/revert-bundle.ts"
 import { startRunOfRecords } from "../../../../hub/rollout/requests/start-run.ts";
 import { refusalReason, type VerbCommand } from "../../../../hub/rollout/requests/verb-rules.ts";
 import type { Standing } from "../../../../hub/rollout/status/standing.ts";
-import { shortenDigest } from "../../../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../../shared/errors.ts";
 import { compareVersions } from "../../../../shared/version-order.ts";
 import type { Target } from "../../../../shared/waves/plan.ts";

@@ -8,12 +8,16 @@ import { type DriveVersions, versionsForDrive } from "../../../../hub/rollout/de
 import { type SiteState, siteState } from "../../../../hub/rollout/facts/evidence.ts";
 import { lastCompletions } from "../../../../hub/rollout/facts/passed-record.ts";
 import { type Answer, withEndedPins } from "../../../../hub/rollout/requests/site-requests.ts";
-import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../../../shared/documents/schema-types.ts";
+import {
+  compareVersionOrder,
+  formatTimestamp,
+  shortenDigest,
+} from "../../../../shared/contract/documents/schema-types.ts";
+import type { Assignment } from "../../../../shared/contract/messages/assignment.ts";
+import type { ReportedOwner } from "../../../../shared/contract/messages/owner.ts";
+import type { Report, ReportItem } from "../../../../shared/contract/messages/report.ts";
+import { isReportOf, isSettled } from "../../../../shared/contract/messages/report.ts";
 import { AppError } from "../../../../shared/errors.ts";
-import type { Assignment } from "../../../../shared/messages/assignment.ts";
-import type { ReportedOwner } from "../../../../shared/messages/owner.ts";
-import type { Report, ReportItem } from "../../../../shared/messages/report.ts";
-import { isReportOf, isSettled } from "../../../../shared/messages/report.ts";
 import { hashValues } from "../../../../shared/render/values-hash.ts";
 import { memberOf, reportOf, withReport } from "../samples.ts";
 import { ScenarioSite } from "../scenario-site.ts";

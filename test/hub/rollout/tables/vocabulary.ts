@@ -1,6 +1,6 @@
 /** The tables in test/golden/rules use these names for versions and for the settings of a file. */
 
-import { shortenDigest } from "../../../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../../../shared/contract/documents/schema-types.ts";
 import type { Target } from "../../../../shared/waves/plan.ts";
 import { digestOf, targetOf } from "../samples.ts";
 

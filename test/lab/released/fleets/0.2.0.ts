@@ -2,7 +2,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { readMachine } from "../../../../agent/join/machine.ts";
-import type { FleetView } from "../../../../shared/api/fleet.ts";
+import type { FleetView } from "../../../../shared/contract/api/fleet.ts";
 import { eventually, type FleetStory } from "../fleet-story.ts";
 import type { ReleasedFleet } from "./released-fleet.ts";
 

@@ -1,7 +1,7 @@
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import type { FleetView } from "../../../../shared/api/fleet.ts";
+import type { FleetView } from "../../../../shared/contract/api/fleet.ts";
 import { eventually, type FleetStory } from "../fleet-story.ts";
 import type { ReleasedFleet } from "./released-fleet.ts";
 

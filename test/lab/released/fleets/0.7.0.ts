@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import type { FleetView } from "../../../../shared/api/fleet.ts";
+import type { FleetView } from "../../../../shared/contract/api/fleet.ts";
 import { type JsonObject, objectAt } from "../../../../shared/kubernetes/kube-object.ts";
 import { eventually, type FleetStory } from "../fleet-story.ts";
 import type { ReleasedFleet } from "./released-fleet.ts";

@@ -1,7 +1,7 @@
 /** The fleets of 0.8.0 and later have a ship with USB drives, and each extends the one before it. */
 import { expect } from "vitest";
-import type { EventList, FleetView } from "../../../../shared/api/fleet.ts";
-import type { SiteList } from "../../../../shared/api/site.ts";
+import type { EventList, FleetView } from "../../../../shared/contract/api/fleet.ts";
+import type { SiteList } from "../../../../shared/contract/api/site.ts";
 import { alertsStory } from "../alerts-story.ts";
 import { eventually, type FleetStory } from "../fleet-story.ts";
 import type { ReleasedFleet } from "./released-fleet.ts";

@@ -1,0 +1,35 @@
+import { blockOf } from "../../hub-link/waiting-on.ts";
+import type { DecisionInputs } from "../../reconcile/loop.ts";
+import type { Adoption, AgentStore } from "../../store/store.ts";
+import { remainingSteps } from "../../target/active-adoption.ts";
+import { isSameRevision } from "../../target/bundle-state.ts";
+import { blockerAfterSteps, firstBlocker } from "../../target/start-checks.ts";
+import type { Outlook } from "./adopt.ts";
+
+/** Says what the site would do with an adoption that is not stored yet, and changes nothing. */
+export function adoptionOutlook(
+  bundle: string,
+  adopted: Adoption,
+  store: AgentStore,
+  { resolver, context }: DecisionInputs,
+): Outlook {
+  const { trust } = context;
+  const resolve = (adoption: Adoption) => resolver.resolve({ ...context, adoption, assignment: null, adopt: false });
+  const desired = resolve(adopted);
+  if (desired === null) return { change: "objects", block: { reason: "not-on-disk" } };
+  const bundleState = store.bundleState(bundle);
+  const versionMarks = store.versionMarks().get(bundle) ?? null;
+  const hasFailed = bundleState?.state === "failed" || bundleState?.state === "stuck";
+  const running = bundleState?.running;
+  if (running !== undefined && !hasFailed && isSameRevision(running, desired)) return { change: "none", block: null };
+  const hasSameObjects = running && resolver.objectsHash(running, trust) === resolver.objectsHash(desired, trust);
+  const later = remainingSteps(adopted, bundleState).slice(1);
+  const ofLater = later.flatMap((adoption) => blockerAfterSteps(resolve(adoption)) ?? []);
+  // A required bundle can still arrive, so that block must not hide one that lasts.
+  const blocker =
+    ofLater.find(({ reason }) => reason !== "requires") ??
+    firstBlocker(desired, { ...context, bundleState, versionMarks, record: trust.record }) ??
+    ofLater[0];
+  const withSameObjects = hasFailed ? "retry" : "record";
+  return { change: hasSameObjects ? withSameObjects : "objects", block: blockOf(blocker ?? null) };
+}

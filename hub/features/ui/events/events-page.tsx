@@ -1,0 +1,131 @@
+import { useMemo } from "preact/hooks";
+import type { EventPage } from "../../../../shared/contract/api/pages.ts";
+import { siteId } from "../../../../shared/contract/documents/schema-types.ts";
+import type { EventKind } from "../../../../shared/contract/messages/event.ts";
+import { eventKindText } from "../../../../shared/texts/labels.ts";
+import { dayParameters, Time } from "../parts/clock.tsx";
+import { EVENT_STYLE, EventList } from "../parts/event-list.tsx";
+import { FilterField, SiteChoices, useFoundSites } from "../parts/filters.tsx";
+import { Icon } from "../parts/icon.tsx";
+import { PageTitle } from "../parts/page-title.tsx";
+import { Incomplete, Loading, Refused } from "../parts/states.tsx";
+import { useStillRows } from "../parts/still-list.tsx";
+import { useHub, useSettled } from "../state/hub-answer.ts";
+import { hrefWith, queryValue, setQuery } from "../state/router.ts";
+import { siteName } from "../state/site-names.ts";
+
+const KINDS = Object.keys(EVENT_STYLE) as EventKind[];
+/** The keys are the values of the query parameter `since`, in hours. */
+const SINCE = { "1": "the last hour", "12": "the last 12 hours", "24": "the last day", "168": "the last 7 days" };
+export function EventsPage() {
+  const site = queryValue("site") ?? "";
+  const text = useSettled(queryValue("find") ?? "");
+  const kind = queryValue("kind");
+  const hours = queryValue("since");
+  const day = queryValue("day");
+  const before = Number(queryValue("before")) || null;
+  const period = useMemo(() => (day === null ? sinceText(hours) : `&${dayParameters(day) ?? ""}`), [hours, day]);
+  const { choices, chosen, refusal: ofSearch } = useFoundSites(site);
+  // A site that has left the fleet still has events under its id.
+  const id = chosen?.id ?? (choices?.length === 0 && siteId.safeParse(site).success ? site : undefined);
+  const isAmbiguous = site.trim() !== "" && id === undefined;
+  const filter = Object.entries({ site: id, find: text, kind, before }).flatMap(([name, value]) =>
+    value ? [[name, String(value)]] : [],
+  );
+  const path = `/api/ui/events?${new URLSearchParams(filter)}${period}`;
+  // A search may read many events, so only the plain list and that of one site follow the hub.
+  const isLive = id !== undefined || (text === "" && kind === null && period === "");
+  const { data, refusal: ofEvents } = useHub<EventPage>(isAmbiguous ? null : path, { isLive });
+  const refusal = ofSearch ?? ofEvents;
+  const [shown, update] = useStillRows(data === null ? "" : path, data?.events ?? [], ({ row }) => row);
+  const next = update && data?.next != null ? shown.at(-1)?.row : data?.next;
+  return (
+    <>
+      <PageTitle title="Events" />
+      <div class="tools">
+        <div class="conditions" role="group" aria-label="Filter by kind">
+          {KINDS.map((name) => {
+            const count = data?.counts[name] ?? 0;
+            return count === 0 && kind !== name ? null : <KindChip key={name} name={name} count={count} kind={kind} />;
+          })}
+        </div>
+        <label>
+          Show
+          <select
+            value={hours ?? ""}
+            onChange={({ currentTarget: { value } }) =>
+              setQuery({ before: null, day: null, since: value === "" ? null : value })
+            }
+          >
+            <option value="">the newest</option>
+            {Object.entries(SINCE).map(([value, title]) => (
+              <option key={value} value={value}>
+                {title}
+              </option>
+            ))}
+          </select>
+        </label>
+        <label>
+          Day
+          <input
+            type="date"
+            value={day ?? ""}
+            onChange={({ currentTarget: { value } }) => setQuery({ before: null, since: null, day: value || null })}
+          />
+        </label>
+        <FilterField label="Site" name="site" placeholder="name or id" />
+        <FilterField label="Find" name="find" placeholder="Deployment" />
+      </div>
+      {refusal !== null && <Refused refusal={refusal} />}
+      {isAmbiguous && choices !== null ? (
+        <p class="empty-state">
+          {choices.length === 0 ? `No site matches "${site}".` : "Several sites match. Choose one: "}
+          <SiteChoices name="site" choices={choices} />
+        </p>
+      ) : (
+        data === null && refusal === null && <Loading what="the events" />
+      )}
+      {data?.countedSince !== undefined && (
+        <p class="quiet">
+          The counts and the search reach back only to <Time at={data.countedSince} />.
+        </p>
+      )}
+      <Incomplete what="events" since={data?.completeSince} />
+      {refusal === null && data !== null && shown.length === 0 && (
+        <p class="empty-state">
+          {text === "" && kind === null
+            ? `No events${id ? ` of ${siteName(id)}` : ""} ${period === "" ? "yet" : "in this time"}.`
+            : "No event matches."}
+        </p>
+      )}
+      <EventList events={shown} />
+      {update}
+      <p class="pager">
+        {before !== null && <a href={hrefWith({ before: null })}>Newest</a>}
+        {next != null && <a href={hrefWith({ before: String(next) })}>Older</a>}
+      </p>
+    </>
+  );
+}
+
+/** Returns the `since` parameter for the API, or nothing if the page does not offer this value. */
+function sinceText(hours: string | null): string {
+  if (hours === null || !Object.hasOwn(SINCE, hours)) return "";
+  const start = new Date(Date.now() - Number(hours) * 3_600_000);
+  return `&since=${start.toISOString().slice(0, 19)}Z`;
+}
+
+function KindChip({ name, count, kind }: { name: EventKind; count: number; kind: string | null }) {
+  const [tone, icon] = EVENT_STYLE[name];
+  return (
+    <button
+      type="button"
+      class={`chip tone-${tone}`}
+      aria-pressed={kind === name}
+      onClick={() => setQuery({ before: null, kind: kind === name ? null : name })}
+    >
+      <Icon name={icon} />
+      <b>{count.toLocaleString("en")}</b> {eventKindText(name)}
+    </button>
+  );
+}

@@ -1,0 +1,106 @@
+import { useState } from "preact/hooks";
+import type { BundleDetails, BundleVersionView } from "../../../../shared/contract/api/bundle.ts";
+import type { BundleRevertView } from "../../../../shared/contract/api/bundle-revert.ts";
+import {
+  choiceText,
+  groupText,
+  leftTexts,
+  revertHeadline,
+  revertRemarks,
+  STILL_IN_MAIN,
+} from "../../../../shared/texts/revert-text.ts";
+import { useHub } from "../state/hub-answer.ts";
+import { Prose } from "./summary.tsx";
+import { Result, VerbForm } from "./verb-form.tsx";
+
+export interface RevertRequest {
+  revertOf: string;
+  to?: string | undefined;
+}
+
+const MAX_CHOICES = 20;
+
+/** People can go back to a version that has completed, and that no rollout has reverted. */
+export function isRevertTarget({ rollouts = [], removes }: BundleVersionView): boolean {
+  const has = (...states: string[]): boolean => rollouts.some(({ state }) => states.includes(state));
+  return removes === undefined && has("stable", "outdated") && !has("reverted");
+}
+
+/** This form does the same as `skerry revert`. */
+export function RevertForm({ revertOf: bundle, to: suggested, close }: RevertRequest & { close(): void }) {
+  const path = `/api/v1/bundles/${bundle}/revert`;
+  const [to, setTo] = useState(suggested);
+  const [done, setDone] = useState<BundleRevertView | null>();
+  const usual = useHub<BundleRevertView>(path, { isLive: true });
+  const chosen = useHub<BundleRevertView>(to === undefined ? null : `${path}?to=${encodeURIComponent(to)}`, {
+    isLive: true,
+  });
+  const { data, refusal } = to === undefined ? usual : chosen;
+  const details = useHub<BundleDetails>(`/api/v1/bundles/${bundle}?last=${MAX_CHOICES}`, { isLive: true }).data;
+  const earlier = details?.versions.filter(isRevertTarget) ?? [];
+  const title = `Revert ${bundle}`;
+  if (done !== undefined) return <Result {...{ title, close }} text={<Outcome view={done} />} />;
+  const request = () => ({ path, body: { ...(data?.to && { to: data.to }) } });
+  return (
+    <VerbForm
+      {...{ title, close, request }}
+      verb="revert"
+      submitLabel="Revert"
+      isLoading={data === null || refusal !== null || data.runs.length === 0}
+      onSent={(answer) => setDone(answer as BundleRevertView | null)}
+    >
+      {usual.data?.choices && <p>The rollouts have different versions. Choose the version to revert to:</p>}
+      {usual.data?.choices?.map((choice) => (
+        <label key={choice.to} class="consent">
+          <input type="radio" name="to" checked={choice.to === to} onChange={() => setTo(choice.to)} />
+          {choiceText(choice)}
+        </label>
+      ))}
+      {earlier.length > 1 && (
+        <label>
+          Revert to
+          <select value={to ?? data?.to ?? ""} onChange={({ currentTarget }) => setTo(currentTarget.value)}>
+            {earlier.map(({ version, published }) => (
+              <option key={version} value={version ?? ""}>
+                {[version, published?.change?.subject].filter(Boolean).join(": ")}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
+      {refusal !== null && <p class="problem">The hub cannot show the effect: {refusal.detail}</p>}
+      {refusal === null && data === null && <p class="quiet">Counting the sites…</p>}
+      {refusal === null && data !== null && data.choices === undefined && <Preview view={data} />}
+    </VerbForm>
+  );
+}
+
+function Preview({ view }: { view: BundleRevertView }) {
+  return (
+    <>
+      <div class="effects">
+        <p>
+          <b>{revertHeadline(view)}</b>
+        </p>
+        <ul>
+          {view.groups.map(groupText).map((text) => (
+            <li key={text}>
+              <Prose text={text} />
+            </li>
+          ))}
+        </ul>
+      </div>
+      {[...leftTexts(view), ...revertRemarks(view)].map((text) => (
+        <p key={text} class="problem">
+          <Prose text={text} />
+        </p>
+      ))}
+    </>
+  );
+}
+
+/** `view` is null if the hub's answer was lost. */
+function Outcome({ view }: { view: BundleRevertView | null }) {
+  if (view === null) return <>The hub has not answered. It is safe to send the same revert again.</>;
+  return <Prose text={`The revert has begun.${view.git === null ? "" : ` ${STILL_IN_MAIN} \`${view.git}\``}`} />;
+}

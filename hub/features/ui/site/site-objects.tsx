@@ -1,0 +1,155 @@
+import { useEffect, useMemo, useState } from "preact/hooks";
+import type { Crash } from "../../../../shared/contract/api/crashes.ts";
+import type { SiteObjectList } from "../../../../shared/contract/api/site.ts";
+import { crashingLabel } from "../../../../shared/texts/crash-text.ts";
+import { formatCount, type Label, podText } from "../../../../shared/texts/labels.ts";
+import { hubNow, TimeAgo } from "../parts/clock.tsx";
+import { Fold } from "../parts/fold.tsx";
+import { Icon } from "../parts/icon.tsx";
+import { Loading, Refused } from "../parts/states.tsx";
+import { actionsDone, useHub } from "../state/hub-answer.ts";
+import { SiteLogs } from "./site-logs.tsx";
+import { RestartButton } from "./site-repair.tsx";
+
+type Bundle = SiteObjectList["bundles"][number];
+type KubeObject = Bundle["objects"][number];
+type Pod = KubeObject["pods"][number];
+
+const HEALTH: Readonly<Record<KubeObject["health"], Label>> = {
+  healthy: { text: "healthy", icon: "check", tone: "good" },
+  progressing: { text: "progressing", icon: "arrow", tone: "moving" },
+  failed: { text: "failed", icon: "cross", tone: "bad" },
+};
+
+/** The hub reuses the answer of a site for ten seconds. */
+const ASK_AGAIN_MS = 12_000;
+
+interface TreeProps {
+  site: string;
+  bundle: string;
+  /** The tree is loaded again whenever this value changes. */
+  changed: string;
+  hasLogs: boolean;
+  canRestart: boolean;
+  /** This is the running version's last crash, if it is less than a day old. */
+  crash: Crash | undefined;
+}
+
+/**
+ * The objects are requested from the site when the section opens, because reports have only counts.
+ */
+export function SiteObjects({ isOpenAtFirst, ...tree }: TreeProps & { isOpenAtFirst: boolean }) {
+  return (
+    <Fold name={`objects-${tree.bundle}`} summary="Objects with health and drift" isOpenAtFirst={isOpenAtFirst}>
+      <Tree {...tree} />
+    </Fold>
+  );
+}
+
+function Tree({ site, bundle: name, changed, ...row }: TreeProps) {
+  const [round, setRound] = useState(0);
+  const { data, refusal } = useHub<SiteObjectList>(`/api/v1/sites/${site}/objects`, { changed: `${changed} ${round}` });
+  // The hub's answer may be from before the change, and reports say nothing about single Pods.
+  const changedAt = useMemo(hubNow, [changed, actionsDone.value]);
+  const isInFlux = data !== null && data.at !== null && (Date.parse(data.at) < changedAt || hasTrouble(data, name));
+  useEffect(() => {
+    if (!isInFlux) return;
+    const timer = setInterval(() => document.hidden || setRound((last) => last + 1), ASK_AGAIN_MS);
+    return () => clearInterval(timer);
+  }, [isInFlux]);
+  if (refusal !== null) return <Refused refusal={refusal} />;
+  if (data === null) return <Loading what="the objects: the hub asks the site" />;
+  const bundle = data.bundles.find((other) => other.bundle === name);
+  if (bundle === undefined) return <p class="quiet">{data.missing ?? "The site has no objects of this bundle."}</p>;
+  const namespaces = Map.groupBy(bundle.objects, ({ namespace }) => namespace);
+  return (
+    <div class="tree">
+      <ul>
+        {[...namespaces].map(([namespace, objects]) => (
+          <li key={namespace}>
+            <b>{namespace === "" ? "cluster" : namespace}</b>
+            <ul>
+              {[...Map.groupBy(objects, ({ kind }) => kind)].map(([kind, members]) => (
+                <li key={kind}>
+                  {kind}
+                  <ul>
+                    {members.map((object) => (
+                      <ObjectRow key={`${object.apiVersion} ${object.name}`} {...{ site, object }} {...row} />
+                    ))}
+                  </ul>
+                </li>
+              ))}
+            </ul>
+          </li>
+        ))}
+      </ul>
+      <p class="quiet">
+        {bundle.more > 0 && `${formatCount(bundle.more, "more object")}. `}
+        {bundle.podsMissing !== null && `The site cannot list all Pods: ${bundle.podsMissing}. `}
+        {data.at !== null && (
+          <>
+            As of <TimeAgo at={data.at} />.
+          </>
+        )}
+      </p>
+    </div>
+  );
+}
+
+function hasTrouble({ bundles }: SiteObjectList, name: string): boolean {
+  const objects = bundles.find(({ bundle }) => bundle === name)?.objects ?? [];
+  return objects.some(({ health, pods }) => health !== "healthy" || pods.some((pod) => pod.health !== "healthy"));
+}
+
+function ObjectRow({
+  site,
+  object,
+  hasLogs,
+  canRestart,
+  crash,
+}: Omit<TreeProps, "bundle" | "changed"> & { object: KubeObject }) {
+  const { kind, namespace, name, health, reason, drift, pods, morePods } = object;
+  const logs = { workload: `${kind}/${name}`, namespace };
+  const hasRestarted = pods.some(({ restarts }) => restarts > 0);
+  const crashing = crashingLabel(object, crash);
+  const { text, icon, tone } = crashing ?? HEALTH[health];
+  return (
+    <li class={`tone-${tone}`}>
+      <Icon name={icon} /> <code>{name}</code> <span class="object-health">{text}</span>
+      {reason !== null && <span class="reason"> {reason}</span>}
+      {drift !== null && (
+        <span class="object-drift tone-warn">
+          <Icon name="bang" /> drifted: {drift}
+        </span>
+      )}
+      {pods.length + morePods > 0 && (
+        <ul>
+          {pods.map((pod) => (
+            <PodRow
+              key={pod.name}
+              pod={pod}
+              sign={(pod.restarts > 0 && pod.health !== "failed" && crashing) || HEALTH[pod.health]}
+            />
+          ))}
+          {morePods > 0 && <li class="quiet">{formatCount(morePods, "more Pod")}</li>}
+        </ul>
+      )}
+      {canRestart && <RestartButton site={site} object={object} />}
+      {hasLogs && (pods.length + morePods > 0 || kind === "CronJob" || kind === "Pod") && (
+        <SiteLogs
+          site={site}
+          requests={{ Logs: logs, ...(hasRestarted && { "Logs before the restart": { ...logs, of: "previous" } }) }}
+        />
+      )}
+    </li>
+  );
+}
+
+function PodRow({ pod, sign: { icon, tone } }: { pod: Pod; sign: Label }) {
+  return (
+    <li class={`tone-${tone}`}>
+      <Icon name={icon} /> <code>{pod.name}</code> <span class="object-health">{podText(pod)}</span>
+      {pod.reason !== null && <span class="reason"> {pod.reason}</span>}
+    </li>
+  );
+}
