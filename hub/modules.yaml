@@ -205,6 +205,7 @@ assignments:
 
 # Compute the answers of the API from the hub's state, and limit them to what a person may see.
 views:
+  - bundles/authored-commits.ts
   - bundles/bundle-details.ts
   - bundles/delivery.ts
   - bundles/find-commits.ts

@@ -1,4 +1,4 @@
-/** The gates, the rules for crashes and the search for common traits use these statistical tests. */
+/** The gates, the rules for crashes and the search for common traits share these tests. */
 
 /**
  * Returns the chance that at least `count` of `of` sites have trouble, if each has it with `share`.

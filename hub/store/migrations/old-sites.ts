@@ -60,7 +60,8 @@ export type OldTroubleTimes = TroubleTimes & {
 };
 
 /** Their `silences` left out the time in which no hub ran, and `absences` had the real times. */
-export function withRealSilences({ absences = {}, stoppedAt: _, ...times }: OldTroubleTimes): TroubleTimes {
+export function withRealSilences(old: OldTroubleTimes): TroubleTimes {
+  const { absences = {}, stoppedAt: _stoppedAt, ...times } = old;
   const real = Object.entries(absences).map(([id, [since, noted]]) => [id, typeof noted === "number" ? noted : since]);
   return { ...times, silences: { ...times.silences, ...Object.fromEntries(real) } };
 }
