@@ -140,9 +140,9 @@
     - rule: A rollback goes on to a version that requires another bundle of the site
       when: c adopts its drive, c runs base, v2 requires base, a runs base, north completes v2, north completes v3, c adopts its drive, revert north
       expect: { c gets by drive: v2 back }
-    - rule: A rotation that a later run has completed counts as good, although its own run was reverted
+    - rule: A reverted rotation that a drive may have brought is taken back, although a later run has completed
       when: c adopts its drive, c has a new secret, north completes v2, c is sent a drive, revert north, north completes v3, c has a new secret, north completes v4, revert north, north names v5 soaking
-      expect: { c gets by drive: v3#2 }
+      expect: { c gets by drive: v3 back }
     - rule: Reverts in a row change no record once a later run has completed
       when: c adopts its drive, north completes v3, north completes v2, revert north, c has a new secret, north completes v4, c has a new secret
       expect: { c gets by drive: v4#2 }
