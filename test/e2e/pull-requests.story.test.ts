@@ -299,8 +299,13 @@ test("while the window is closed, each way back works as the plan advises it", L
   await apply();
   await untilTexts(name, "fine a", "fine b");
 
-  // The floor of this version leaves only the emergency lane.
+  // The rollback has taken back the new default too, so a person must say that it may return.
+  expect((await host.check(host.open(setText(name, "best")))).text).toContain("--accept reverted:1.4.8");
+  const source = `bundles/${name}/bundle.yaml`;
+  host.merge(host.open((clone) => clone.write(source, `${clone.read(source)}accept: [reverted:1.4.8]\n`)));
   await shipNow("best");
+
+  // The floor of this version leaves only the emergency lane.
   const last = await ship((clone) => [
     setText(name, "worst")(clone),
     clone.edit(`bundles/${name}/bundle.yaml`, "floor: 1.4.2", "floor: this"),
