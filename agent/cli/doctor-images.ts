@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { bad, type Finding, ok } from "../../shared/finding.ts";
 import type { AgentConfig } from "../config.ts";
-import { describeNotAsking, NOT_ASKED, SET_UP_NODE } from "../features/images/image-state.ts";
+import { describeNotAsking, SET_UP_NODE } from "../features/images/image-state.ts";
 import { blobsOf, type ImageStore, imageStoreIn } from "../features/images/image-store.ts";
 import { connect } from "../kube/connect.ts";
 import { type ClusterNode, clusterNode } from "../observe/nodes.ts";
@@ -11,8 +11,8 @@ import type { Status } from "../status/status.ts";
 export async function checkImages(config: AgentConfig, status: Status | null): Promise<Finding[]> {
   const nodes = await readNodes(config).catch(() => []);
   if (nodes.length === 0) return [];
-  const messages = status?.bundles.flatMap(({ images }) => images?.message ?? []) ?? [];
-  return [await imagesFinding({ nodes, sources: config.sources, messages, store: imageStoreIn(config.dataDir) })];
+  const states = status?.bundles.flatMap(({ images }) => images ?? []) ?? [];
+  return [await imagesFinding({ nodes, sources: config.sources, states, store: imageStoreIn(config.dataDir) })];
 }
 
 async function readNodes({ kube }: AgentConfig): Promise<ClusterNode[]> {
@@ -24,29 +24,28 @@ async function readNodes({ kube }: AgentConfig): Promise<ClusterNode[]> {
 interface SiteImages {
   nodes: readonly Pick<ClusterNode, "name" | "asksAgent">[];
   sources: AgentConfig["sources"];
-  /** The agent's status messages about the images of its bundles. */
-  messages: readonly string[];
+  /** The agent's status says this about the images of its bundles. */
+  states: readonly NonNullable<Status["bundles"][number]["images"]>[];
   store: ImageStore;
 }
 
 /** A site need not use the mirror, so this is a fault only if a node cannot reach a registry. */
-function registryFinding(nodes: readonly string[], messages: readonly string[]): Finding {
-  const failure = messages.find((message) => message.includes(SET_UP_NODE));
+function registryFinding(nodes: readonly string[], states: SiteImages["states"]): Finding {
+  const failure = states.find(({ needsSetUp, lacksRegistry }) => needsSetUp ?? lacksRegistry);
   const cure = `run \`${SET_UP_NODE}\` on each node, and give the bundles \`imageMirror\``;
   return failure === undefined
     ? ok("images", `${describeNotAsking(nodes)}. If only the agent's connection to the hub gets out, ${cure}`)
-    : bad("images", `cannot download ${failure}`, cure);
+    : bad("images", `cannot download ${failure.message}`, cure);
 }
 
 /** Verifies all stored files. The agent downloads a damaged file again. */
-export async function imagesFinding({ nodes, sources, messages, store }: SiteImages): Promise<Finding> {
+export async function imagesFinding({ nodes, sources, states, store }: SiteImages): Promise<Finding> {
   const fix = `run \`${SET_UP_NODE}\` there`;
   const others = nodes.flatMap(({ name, asksAgent }) => (asksAgent ? [] : name));
-  if (others.length === nodes.length) return registryFinding(others, messages);
+  if (others.length === nodes.length) return registryFinding(others, states);
   if (others.length > 0) return bad("images", describeNotAsking(others), fix);
-  const bypasses = new Set(messages.flatMap((message) => (message.includes(NOT_ASKED) ? message.split(":", 1) : [])));
-  if (bypasses.size > 0)
-    return bad("images", [...bypasses].join("; "), `${fix}, and check that it has a default route`);
+  const bypass = states.find(({ needsSetUp }) => needsSetUp);
+  if (bypass !== undefined) return bad("images", bypass.message, "set up that node");
   const images = store.images();
   let [bytes, damaged] = [0, 0];
   for (const digest of new Set(images.flatMap(blobsOf))) {

@@ -125,7 +125,8 @@ export function pod(_object: KubeObject, _spec: JsonObject, status: JsonObject):
     .find((container) => !STARTING.has(waitingOf(container)["reason"]));
   const reason =
     stuck === undefined ? "" : `, ${withReason(`container ${String(stuck["name"])} waits`, waitingOf(stuck))}`;
-  if (phase === "Running" && reason.endsWith(": CrashLoopBackOff")) return failed(`pod is Running${reason}`);
+  const isCrashing = stuck !== undefined && waitingOf(stuck)["reason"] === "CrashLoopBackOff";
+  if (phase === "Running" && isCrashing) return failed(`pod is Running${reason}`);
   const scheduled = condition(status, "PodScheduled");
   if (phase === "Pending" && scheduled?.["status"] === "False") {
     return progressing(withReason("pod is not scheduled", scheduled));

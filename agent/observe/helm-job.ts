@@ -22,7 +22,7 @@ import {
 } from "../../shared/kubernetes/kube-object.ts";
 import { isOurApply, managedFieldsEntries } from "../../shared/kubernetes/managed-fields.ts";
 import type { Selection } from "../kube/kube.ts";
-import { failed, progressing } from "./conditions.ts";
+import { progressing } from "./conditions.ts";
 import { errorOfRevision } from "./helm-error.ts";
 
 export const HELM_FAILED = "Helm has failed: ";
@@ -124,12 +124,13 @@ export function helmJobHealth(
   // revision is the only lasting sign of the failure.
   if (verdict.health !== "healthy" && (newest.status !== "failed" || newest.hash !== hash)) return ofJob;
   const hint = `has a Helm release whose revision ${newest.number} is ${newest.status}; see \`helm history ${release.name} -n ${release.namespace}\``;
-  const reason = newest.error === null || hasSecretValues ? hint : `${HELM_FAILED}${newest.error}`;
+  const mayQuote = newest.error !== null && !hasSecretValues;
+  const why = mayQuote ? { reason: `${HELM_FAILED}${newest.error}`, quotesHelm: mayQuote } : { reason: hint };
   // k3s tries again. That may help a first installation, or a release that is yet to be
   // reinstalled.
   const isFirst = isNew && revisions.every(({ status }) => status !== "deployed");
   const mayRecover = (policy === "reinstall" && newest.number > 1) || (isFirst && verdict.health === "progressing");
-  return newest.status === "failed" && !mayRecover ? failed(reason) : progressing(reason);
+  return { health: newest.status === "failed" && !mayRecover ? "failed" : "progressing", ...why };
 }
 
 /** Returns true if a release with this name, in any namespace, has failed or is being changed. */

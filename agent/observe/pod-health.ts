@@ -11,7 +11,6 @@ import { NO_ROOM } from "../../shared/kubernetes/pod-room.ts";
 import type { HealthRules } from "../../shared/render/health-rules.ts";
 import { failed, progressing } from "./conditions.ts";
 import { awaitedNode } from "./down-nodes.ts";
-import { HELM_FAILED } from "./helm-job.ts";
 import { hasCurrentTemplate, hasPods, isJob, LOOP_ENDS_MS } from "./observe-pod.ts";
 
 /**
@@ -161,7 +160,7 @@ function failingInstallation(
   if (job === undefined || own.health === "healthy") return null;
   const found = worstOf(currentPods(job, pods?.get(formatRef(job.ref)) ?? [], startedAt), job, startedAt);
   // Helm's own error says more than the exit code of its container.
-  if (own.reason.startsWith(HELM_FAILED)) {
+  if (own.quotesHelm) {
     const problem = { kind: "crashed", container: null, message: own.reason } as const;
     return { name, workload: job, verdict: own, pod: found.pod, problem };
   }

@@ -30,7 +30,7 @@ export function recordTargetRefusal(
     return;
   }
   const { digest } = desired;
-  if (before?.digest === digest && before.code === code && before.words.startsWith(`${reason}:`)) return;
+  if (before?.digest === digest && before.code === code && before.reason === reason) return;
   const eventMessage = `${reason}: ${message}`;
   const root = trust.root?.document.number ?? 0;
   const record = trust.record?.number ?? 0;
@@ -41,6 +41,7 @@ export function recordTargetRefusal(
       digest,
       pair: null,
       code,
+      reason,
       words: eventMessage,
       root,
       record,

@@ -1,6 +1,7 @@
 import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../shared/contract/documents/schema-types.ts";
 import { asWaitingOn } from "../../shared/contract/messages/blocked.ts";
 import type { ReportedCrashes } from "../../shared/contract/messages/crashes.ts";
+import type { ReportedImages } from "../../shared/contract/messages/report.ts";
 import { VERSION } from "../../shared/version.ts";
 import { compareVersions } from "../../shared/version-order.ts";
 import type { HeldStatus } from "../features/hold/hold-tracker.ts";
@@ -105,7 +106,7 @@ function bundleStatus(
       refusal === undefined && {
         blocked: { reason: block.reason, message: block.message, isOfOwner: block.isOfOwner },
       }),
-    ...(images !== undefined && { images: { state: images.state, message: images.message } }),
+    ...(images !== undefined && { images: withoutVersion(images) }),
     ...(crashes !== undefined && { crashes }),
     ...(reported?.scaled !== undefined && { scaled: reported.scaled }),
     ...(reported?.losses !== undefined && { losses: reported.losses }),
@@ -139,4 +140,12 @@ function isStopped({ bundle, running }: BundleState, store: AgentStore, agent: R
   if (assigned?.reverted && assigned.digest === running.digest) return true;
   const { stopped = [] } = store.adoptions().get(bundle)?.lastDrive ?? {};
   return agent?.hub?.connected !== true && stopped.includes(shortenDigest(running.digest));
+}
+
+function withoutVersion({
+  bundle: _bundle,
+  digest: _digest,
+  ...state
+}: ReportedImages): Omit<ReportedImages, "bundle" | "digest"> {
+  return state;
 }

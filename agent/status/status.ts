@@ -143,7 +143,7 @@ export interface BundleStatus {
   /** Why the desired version does not start. */
   blocked?: Pick<BlockedVersion, "reason" | "message" | "isOfOwner">;
   /** This is left out if all images are on the nodes, and are kept there. */
-  images?: Pick<ReportedImages, "state" | "message">;
+  images?: Omit<ReportedImages, "bundle" | "digest">;
   /** This is left out if no agent runs, or if it cannot count the crashes of the bundle. */
   crashes?: ReportedCrashes;
   /** The workloads whose number of replicas somebody has changed. */

@@ -178,6 +178,8 @@ export interface Refusal {
   /** This is set only if the signatures of the manifest are valid. */
   pair: VersionOrder | null;
   code: ErrorCode;
+  /** Says why the desired version does not start. A refusal of a source's content has none. */
+  reason?: string;
   words: string;
   /**
    * The numbers of the root and the site record under which the content was refused. A later root

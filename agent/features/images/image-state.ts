@@ -12,6 +12,8 @@ export interface ImageState {
   message: string;
   /** The download waits until a person sets up a node. */
   needsSetUp?: true;
+  /** A node cannot connect to the registry, and does not ask the agent for images. */
+  lacksRegistry?: true;
   /** The download waits for space on the disk of a node or of the agent. */
   needsDiskSpace?: true;
 }
@@ -23,7 +25,7 @@ export interface ImageState {
 export type MirroredImage =
   { at: "registry" } | { at: "mirror"; state: ImageState } | { at: "agent"; twin: string | null };
 
-export const NOT_ASKED = "does not ask the agent for images";
+const NOT_ASKED = "does not ask the agent for images";
 /** This command needs no hub, and changes only the node. */
 export const SET_UP_NODE = "sudo skerry-agent install --images --if-missing";
 
@@ -109,7 +111,7 @@ export function holderState(
   const cure = `run \`${SET_UP_NODE}\` there, and give the bundle \`imageMirror\``;
   if (!registries.hasProxy) {
     const message = `${lastTry(failed.message)}. To get images from the hub instead, ${cure}`;
-    return { state: "downloading", message };
+    return { state: "downloading", message, lacksRegistry: true };
   }
   const message = `${lastTry(reason)}. The node does not use the agent's proxy, and ${NOT_ASKED}: ${cure}`;
   return { state: "downloading", message, needsSetUp: true };

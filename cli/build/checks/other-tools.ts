@@ -46,21 +46,29 @@ export function overwrittenObjects(files: readonly ObjectFile[]): Harm[] {
  */
 export function checkMarksOfOtherTools(files: readonly ObjectFile[]): { faults: AppError[]; warnings: string[] } {
   const refused = files.flatMap((file) => {
-    const name = HOOKS.find((hook) => valuesOf(file, hook)?.every((value) => NOT_AT_INSTALL.test(value)));
+    const name = unsupportedHook(file);
     return name === undefined ? [] : [{ file, name }];
   });
   const faults = refused.map(({ file, name }) => {
     const message = `the hook \`${markOf(file, name)}\` is not supported: sites would apply this object at once`;
     return new AppError("unsupported", message, { where: locationIn(file, ""), fix: "remove it from the bundle" });
   });
-  const others = files.filter((file) => refused.every((entry) => entry.file !== file));
-  const warnings = IGNORED.flatMap(([name, values, advice]) => {
-    const [first, ...more] = others.filter((file) => valuesOf(file, name)?.some((value) => values.test(value)));
+  return { faults, warnings: ignoredMarks(files).map(({ where, message, fix }) => `${where}: ${message}: ${fix}`) };
+}
+
+/** Names each annotation that has no effect once, with the first object that has it. */
+export function ignoredMarks(files: readonly ObjectFile[]): { where: string; message: string; fix: string }[] {
+  const supported = files.filter((file) => unsupportedHook(file) === undefined);
+  return IGNORED.flatMap(([name, values, fix]) => {
+    const [first, ...more] = supported.filter((file) => valuesOf(file, name)?.some((value) => values.test(value)));
     if (first === undefined) return [];
     const also = more.length === 0 ? "" : ` (also in ${more.length} more)`;
-    return [`${locationIn(first, "")}: \`${markOf(first, name)}\` has no effect${also}: ${advice}`];
+    return [{ where: locationIn(first, ""), message: `\`${markOf(first, name)}\` has no effect${also}`, fix }];
   });
-  return { faults, warnings };
+}
+
+function unsupportedHook(file: ObjectFile): string | undefined {
+  return HOOKS.find((hook) => valuesOf(file, hook)?.every((value) => NOT_AT_INSTALL.test(value)));
 }
 
 function valuesOf({ object }: ObjectFile, name: string): string[] | undefined {

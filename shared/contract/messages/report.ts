@@ -161,6 +161,8 @@ const reportedImages = z.object({
   message: z.string().check(z.maxLength(IMAGE_MESSAGE_MAX_LENGTH)),
   /** The download waits until a person sets up a node. */
   needsSetUp: z.optional(z.literal(true)),
+  /** A node cannot connect to the registry, and does not ask the agent for images. */
+  lacksRegistry: z.optional(z.literal(true)),
   /** The download waits for disk space. */
   needsDiskSpace: z.optional(z.literal(true)),
 });

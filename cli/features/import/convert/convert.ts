@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { AppError } from "../../../../shared/errors.ts";
 import { isSecret, type KubeObject } from "../../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../../shared/list-first.ts";
-import { checkMarksOfOtherTools, overwrittenObjects } from "../../../build/checks/other-tools.ts";
+import { ignoredMarks, overwrittenObjects } from "../../../build/checks/other-tools.ts";
 import { withDetails } from "../../../error-details.ts";
 import { type Application, formatPlace } from "../application.ts";
 import { phasesOf, stageOf, waveOf, withoutWaves } from "../argo/sync-waves.ts";
@@ -224,10 +224,9 @@ function notesOnClusters(
 
 function notesOnMarks(each: Installed): AppError[] {
   const files = [asFile(each.object)];
-  const ignored = checkMarksOfOtherTools(files).warnings.map((warning) => {
-    const [, message = warning, fix = ""] = /(`.* has no effect): (.*)/.exec(warning) ?? [];
-    return gap("the effect of annotations", each, `the annotation ${message}`, fix);
-  });
+  const ignored = ignoredMarks(files).map(({ message, fix }) =>
+    gap("the effect of annotations", each, `the annotation ${message}`, fix),
+  );
   const refused = overwrittenObjects(files).map(({ message, fix }) =>
     gap("the effect of annotations", each, `the annotation ${message}`, `before the first release, ${fix}`),
   );
