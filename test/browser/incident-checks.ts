@@ -139,7 +139,9 @@ export const INCIDENT_CHECKS: readonly Check[] = [
         stuckMs: 86_400_000,
       };
       try {
-        stage.hub.show({ ...named(calm(now)), trouble, connected: new Set() });
+        const before = named(calm(now));
+        const missed = before.members.map((each) => ({ ...each, site: { ...each.site, missingSince: now + 2 } }));
+        stage.hub.show({ ...before, members: missed, trouble, connected: new Set() });
         await page.locator(".health", { hasText: "The hub has just started" }).waitFor();
         await counts(page.locator(".map-lost"), 0);
         await stage.shot(page, "just-started", false);

@@ -185,6 +185,7 @@ test("a selection survives a search, a dialog has only its own answer, and a fai
   await send(page, "Hold", "stock-taking");
   await dialog.getByText(/s-1: begins no update.*s-3: begins no update/s).waitFor();
   await dialog.getByRole("button", { name: "Close" }).click();
+  await dialog.waitFor({ state: "hidden" });
 
   await page.evaluate(() => (globalThis.fetch = () => Promise.reject(new Error("the hub is down"))));
   await page.getByRole("combobox", { name: "Search" }).fill("kiel");
