@@ -65,6 +65,13 @@ export async function deliverRecords(
       .filter(({ before }) => before !== null && isOutdated({ before, record: before }) && !isCarried(before));
     const hasEnded = run.verbs.includes("start");
     const due = merged.filter((state) => !hasEnded || isOutdated(state));
+    const reverted = new Set(run.revertedValues).difference(new Set(idsOf(due)));
+    if (hasEnded && reverted.size > 0) {
+      const rest = idsOf([...new Set([...due, ...others])]).filter((id) => !reverted.has(id));
+      wait(comparison, name, rest, `a run would also bring reverted values to ${someOf([...reverted])}`);
+      noteRevertedValues(comparison, name, [...reverted]);
+      continue;
+    }
     if (!catchesUp) {
       if (due.length > 0) await deliver(comparison, hub, run, idsOf(due), idsOf(others));
       else if (hasEnded) wait(comparison, name, idsOf(others), "no run has brought them yet");
@@ -126,6 +133,15 @@ function wait({ notice }: Comparison, rollout: string, sites: readonly string[],
     "waiting",
     pathsOf(sites),
     `the new values for ${rollout} wait at ${someOf(sites)}, because ${why}. The next release brings them, or \`${command}\``,
+  );
+}
+
+function noteRevertedValues({ notice }: Comparison, rollout: string, sites: readonly string[]): void {
+  const command = `skerry rollout start ${rollout} --records-only --reason TEXT`;
+  notice(
+    "waiting",
+    pathsOf(sites),
+    `the newest values for ${rollout} were reverted at ${someOf(sites)}, so no release brings them. Set other values, or try these again with \`${command}\``,
   );
 }
 

@@ -134,7 +134,13 @@ const HANDS: readonly Edit[] = [
     "replace --force",
     CONFIG,
     "",
-    does("replace --force -f -", { input: { ...CONFIG, data: { x: "9" } } }),
+    async () => {
+      const input = JSON.stringify(placed({ ...CONFIG, data: { x: "9" } }, namespace));
+      // kubectl fails if the agent is the first to create the deleted object again.
+      await ctl(["replace", "--force", "--timeout=10s", "-f", "-"], { input }).catch((error: Error) => {
+        expect(error.message).toMatch(/timed out|deadline exceeded|already exists/);
+      });
+    },
     /the object (changed by kubectl-replace|removed)/,
   ],
   ["delete", CONFIG, "", does("delete cm/config"), /the object removed by an unknown client/],

@@ -164,7 +164,8 @@ test.concurrent("a stored version, a default and a finalizer stop no version; ol
   await add("configmap/prices-a", "/metadata/finalizers", ["example.com/keep"]);
 
   const bad = await registry.pushApp("menu:2.0.0", { script: "exec sleep inf" });
-  await fleet.release("app-menu", "2.0.0", menu(bad, "prices-b") + yaml(stable, injector(2)), { bundle: SOON });
+  const bundle = { ...SOON, accept: ["storage-version:scales.example.com/v1"] };
+  await fleet.release("app-menu", "2.0.0", menu(bad, "prices-b") + yaml(stable, injector(2)), { bundle });
   await shop.untilBundle("app-menu", { version: "1.0.0", state: "reverted" });
   expect(await field("configmap/prices-a", ".metadata.deletionTimestamp")).toBe("");
   expect(await field("crd/scales.example.com", ".spec.versions[*].name")).toBe("v1beta1 v1");

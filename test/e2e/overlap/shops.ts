@@ -41,7 +41,7 @@ export class Shops {
   }
 
   /** Writes the sources of a version. Without `hasPrinter`, it refuses a value for the printer. */
-  edit(bundle: string, version: string, hasPrinter = true): void {
+  edit(bundle: string, version: string, hasPrinter = true, accepted: readonly string[] = []): void {
     const { put } = this.stage.fleet;
     put(
       `bundles/${bundle}/bundle.yaml`,
@@ -52,6 +52,7 @@ content: { manifests: manifests }
 scope: [{ sites: {} }]
 health: { holdFor: 1s, deadline: 2m }
 secretVariables: [DB_PASSWORD]
+accept: [${accepted.join(", ")}]
 ${hasPrinter ? "variables: { PRINTER: { default: usual } }\n" : ""}`,
     );
     put(

@@ -88,7 +88,9 @@ export class Week {
   #nextVersion(): void {
     const version = `1.0.${(this.#version += 1)}`;
     this.#valuesBefore.set(version, this.#values);
-    this.#shops.edit("pos", version);
+    // After a revert to 1.0.0, the next version brings the variable for the printer again.
+    const accepted = this.#refusesPrinters ? this.#valuesBefore.keys().map((each) => `reverted:${each}`) : [];
+    this.#shops.edit("pos", version, true, [...accepted]);
     this.#promises.clear();
   }
 

@@ -122,6 +122,17 @@ test("after a revert, a release is refused until the bad change has left main", 
   await waitFor(async () => expect(await shops.till(pos, shop)).toMatchObject({ version: "1.0.0", printer: "other" }));
 }, 600_000);
 
+test("neither a release nor the scheduled job brings a reverted printer back", async () => {
+  pos = "pos-printer";
+  await shops.install(pos, "old");
+  await play("deliver a new printer, and run `skerry rollout revert pos`, and complete 1.0.1");
+  const { text } = await shops.operator.type("skerry apply --catch-up");
+  expect(text).toContain(`the newest values for ${pos} were reverted at ${shop.id}`);
+  await shops.rest();
+  expect(await shops.lastRun(pos)).not.toHaveProperty("recordsOnly");
+  expect(await described(shop)).toBe("1.0.1");
+}, 600_000);
+
 test("a release says that it keeps a person's pause, and is silent about that of another bundle", async () => {
   const release = (bundle: string): Promise<string> => {
     shops.edit(bundle, "1.0.2");

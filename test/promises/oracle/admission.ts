@@ -59,6 +59,10 @@ export function judgeLateRecord(past: Past, { rollout }: Wish, { site, held, ear
   if (held.secret > allowed) return "8: a late site gets values that have not completed";
   // An agent has only its newest record and those that it has used, so it may lack the proven one.
   const keepsItsOwn = expected < past.secretAt(past.now) && held.secret === from?.secret;
+  // A later release does not bring a password that was reverted.
+  const setAt = past.deeds("secret set").findLast(({ secret }) => secret === expected)?.at ?? 0;
+  const wasReverted = past.intent.rollbacks.some((each) => each.rollout === rollout && each.at > setAt);
+  if (wasReverted && !isForbidden && held.secret === from?.secret) return null;
   return held.secret < expected && !keepsItsOwn ? "8: a late site gets older values than it should" : null;
 }
 
