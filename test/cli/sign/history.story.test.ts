@@ -171,9 +171,9 @@ test("versions, orders and heads continue above those that were reverted @long",
     [fleet.pushed("main", "rollouts/pos.move.json"), fleet.pushed("trust", "head.json")].map(
       (text) => (JSON.parse(text) as { number: number }).number,
     );
-  const release = async (version: string) => {
+  const release = async (version: string, ...flags: string[]) => {
     await fleet.write("bundles/pos/bundle.yaml", BUNDLE_YAML.replace("1.4.2", version));
-    await fleet.ok("release", "pos", ...ADA);
+    await fleet.ok("release", "pos", ...flags, ...ADA);
     await fleet.ok("head", "sign", ...ADA);
     await fleet.ok("publish");
     for (const file of ["head.json", "head.json.ada.sig"]) rmSync(join(fleet.folder, file));
@@ -183,6 +183,6 @@ test("versions, orders and heads continue above those that were reverted @long",
   const second = sha256Hex(fleet.pushed("bundles/pos", "bundle.json"));
   for (const branch of ["main", "trust", "bundles/pos"]) onBranch(fleet, branch, REVERT);
   expect([fleet.newest().seq, ...numbers()]).toEqual([1, 1, 1]);
-  await release("1.6.0");
+  await release("1.6.0", "--accept", "reverted:1.5.0");
   expect([fleet.newest().seq, fleet.newest().prev, ...numbers()]).toEqual([3, second, 3, 3]);
 });
