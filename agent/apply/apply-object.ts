@@ -8,6 +8,7 @@ import {
   type ObjectPath,
 } from "../../shared/kubernetes/managed-fields.ts";
 import { REPLICAS, replicasOwner, setsReplicas } from "../../shared/kubernetes/replicas.ts";
+import { withSiteKeys } from "../../shared/kubernetes/site-keys.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { journaled } from "../../shared/process/journaled.ts";
 import type { PruneAllow } from "../../shared/render/data-protection.ts";
@@ -279,7 +280,9 @@ class ObjectWriter {
    */
   private async takeManualFields(live: KubeObject): Promise<KubeObject | null> {
     if (this.hasTakenManualFields) return null;
-    const ownership = takeOwnership(live, this.desired, this.ignored, this.step.restoresReplicas !== null);
+    // Only an object that existed before the bundle has keys of the site.
+    const protectedLive = this.step.healsDrift ? live : withSiteKeys(live, this.desired);
+    const ownership = takeOwnership(protectedLive, this.desired, this.ignored, this.step.restoresReplicas !== null);
     if (ownership === null) return null;
     this.hasTakenManualFields = true;
     return await this.setOwnership(live, ownership);

@@ -14,7 +14,6 @@ import {
 } from "../../shared/kubernetes/managed-fields.ts";
 import { manuallyOwnedFields } from "../../shared/kubernetes/manual-edits.ts";
 import { isScaled, isScaledToZero, REPLICAS } from "../../shared/kubernetes/replicas.ts";
-import { withSiteKeys } from "../../shared/kubernetes/site-keys.ts";
 import type { Ownership } from "../kube/kube.ts";
 
 /**
@@ -39,7 +38,7 @@ export function takeOwnership(
   keepsReplicas = true,
 ): Ownership | null {
   const entries = managedFieldsEntries(live);
-  const manual = manuallyOwnedFields(withSiteKeys(live, desired), ignored);
+  const manual = manuallyOwnedFields(live, ignored);
   let owned = entries.find(isOurApply)?.fields ?? {};
   for (const { entry, paths } of manual)
     owned = paths.reduce((fields, path) => addFieldsAt(fields, entry.fields, path), owned);

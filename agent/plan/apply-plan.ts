@@ -90,6 +90,8 @@ export type Step =
       readonly opened?: DecryptedObject;
       readonly hash: string;
       readonly because: ApplyReason;
+      /** Somebody has changed or replaced the object since the site applied this manifest. */
+      readonly healsDrift?: true;
       /**
        * The live object must be read first, because what is sent depends on fields that other
        * managers own.

@@ -47,6 +47,7 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
     do: "apply",
     ...target,
     because,
+    ...(isDrifted && { healsDrift: true }),
     ...(readFirst && { readFirst }),
     ...(ifImmutable !== null && { ifImmutable }),
     ...(isSecret(ref) && (input.isRollingBack || input.history?.isUndo) && { keepsForeignData: true }),

@@ -265,6 +265,7 @@ test("a site that is offline while the hub moves is named, and finds it with a n
 
   put(join(home, "kubeconfig"), JSON.stringify(kubeconfigOf(cluster)));
   put(join(clone, "moved.csv"), "site,bundles\nshop-1,*\n");
-  await run(install.replace("--join", "--image registry.example.com/agent:1 --kubeconfig ~/kubeconfig --join"));
+  const flags = "--image registry.example.com/agent:1 --kubeconfig ~/kubeconfig";
+  await run(install.replace("--join", `${flags} --join`).replace("SITE", "shop-1"));
   await arrives("moved");
 });

@@ -134,13 +134,7 @@ const HANDS: readonly Edit[] = [
     "replace --force",
     CONFIG,
     "",
-    async () => {
-      const input = JSON.stringify(placed({ ...CONFIG, data: { x: "9" } }, namespace));
-      // kubectl fails if the agent is the first to create the deleted object again.
-      await ctl(["replace", "--force", "--timeout=10s", "-f", "-"], { input }).catch((error: Error) => {
-        expect(error.message).toMatch(/timed out|deadline exceeded|already exists/);
-      });
-    },
+    does("replace --force -f -", { input: { ...CONFIG, data: { x: "9" } } }),
     /the object (changed by kubectl-replace|removed)/,
   ],
   ["delete", CONFIG, "", does("delete cm/config"), /the object removed by an unknown client/],

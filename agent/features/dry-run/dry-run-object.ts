@@ -14,6 +14,7 @@ import {
 } from "../../../shared/kubernetes/kube-object.ts";
 import type { ObjectPath } from "../../../shared/kubernetes/managed-fields.ts";
 import { serviceReservationsOf, servicesInTheWay } from "../../../shared/kubernetes/service-reservations.ts";
+import { withSiteKeys } from "../../../shared/kubernetes/site-keys.ts";
 import type { PruneAllow } from "../../../shared/render/data-protection.ts";
 import { BUNDLE_LABEL, type RenderedBundle, type RenderedObject } from "../../../shared/render/render.ts";
 import { safePropagation, whyReleaseMustStay } from "../../apply/claim-guard.ts";
@@ -250,8 +251,8 @@ async function askServer(
   if (live === null) return declared("create", wanted, { warnings });
   if (isJob(ref)) return declared("recreate", wanted, { warnings });
   const dropped = context.lastApplied ? takeDroppedFields(live, desired, context.lastApplied) : null;
-  const takenOver =
-    takeOwnership(dropped === null ? live : withManagedFields(live, dropped), desired, ignored) ?? dropped;
+  const remaining = dropped === null ? live : withManagedFields(live, dropped);
+  const takenOver = takeOwnership(withSiteKeys(remaining, desired), desired, ignored) ?? dropped;
   const versions = { live, answer: answer.object, desired: displayed(wanted), running, takenOver };
   let fields = changedFields(versions);
   if (takenOver !== null && fields.some(({ path, to }) => to === undefined && path.startsWith("/spec/")))

@@ -379,6 +379,13 @@ export const EDITS: readonly Edit[] = [
     /the object changed by kubectl-create/,
   ],
   [
+    "deleted and made by hand with another key",
+    CONFIG,
+    "kubectl-replace",
+    again({ ...CONFIG, data: { x: "9" } }),
+    /the object changed by kubectl-replace/,
+  ],
+  [
     "taken by force with an apply",
     CONFIG,
     "somebody",
