@@ -7,10 +7,13 @@ import { runGit } from "./run-git.ts";
 /** Holds the content of a file at three points. Null means that the file does not exist there. */
 export type MergeSides = Record<"base" | "ours" | "theirs", Buffer | null>;
 
-/** Applies the change from `base` to `theirs` to `ours`, as a merge of Git does. */
+/**
+ * Applies the change from `base` to `theirs` to `ours`, as a merge of Git does. Returns `ours`
+ * itself if there is nothing to apply.
+ */
 export async function mergeFile({ base, ours, theirs }: MergeSides): Promise<Buffer | null | "conflict"> {
-  if (isSame(base, ours)) return theirs;
   if (isSame(base, theirs) || isSame(ours, theirs)) return ours;
+  if (isSame(base, ours)) return theirs;
   if (base === null || ours === null || theirs === null) return "conflict";
   const scratch = await mkdtemp(join(tmpdir(), "skerry-merge-"));
   try {

@@ -164,6 +164,7 @@ test("a rotation after a revert changes no program, and the release follows a ho
   fleet.put("bundles/till/all.yaml", manifestsOf("1.2.0"));
   await skerry(`bundle add till ${key("root")} ${key("site")}`);
   await skerry(`secret set till PIN ${key("site")}`, "old password");
+  fleet.put("rollouts/till.yaml", "kind: Rollout/v1\nbundle: till\nversion: 1.2.0\nsites: {}\nwaves: []\n");
   await release("1.2.0");
   await release("1.3.0");
   await skerry("rollout revert till --reason bad --who ada");
