@@ -54,6 +54,9 @@ export function compileVariables(
   const harms: Harm[] = [];
   const withEncodings = new Set<ObjectFile>();
   const jsonPatches = new Set(overlays.filter(({ type }) => type === "json").map(({ patch }) => patch));
+  const expected = new Set(
+    files.filter(({ path }) => jsonPatches.has(path)).flatMap(({ object }) => testedFields(object)),
+  );
   const compiled = files.map((file) => {
     const isPatch = jsonPatches.has(file.path);
     const object = mapTexts(file.object, [], (text, path) => {
@@ -62,7 +65,7 @@ export function compileVariables(
         warnings.set(`${file.path} ${hint}`, `${file.where(jsonPointer(path))}: ${hint}`);
       };
       const refuse = (found: Unreplaced | null): void => {
-        if (found === null) return;
+        if (found === null || expected.has(`${subjectOf(file.object)} ${jsonPointer(path)}`)) return;
         const { text: details, message, fix } = found;
         const where = file.where(jsonPointer(path));
         harms.push({ kind: "unreplaced-variable", subject: subjectOf(file.object), details, message, fix, where });
@@ -93,6 +96,12 @@ export function compileVariables(
     warnings: [...warnings.values()],
     harms,
   };
+}
+
+/** An overlay that tests a field expects its text. An import patches a shared base that way. */
+function testedFields(patch: KubeObject): string[] {
+  const tests = objectsAt(patch, "patch").filter(({ op }) => op === "test");
+  return tests.map(({ path }) => `${subjectOf(patch)} ${String(path)}`);
 }
 
 function escapeForAgents(parts: readonly Part[], constant: (title: string, value: string) => string): string {

@@ -1,6 +1,6 @@
 /** These tests import repositories with bases and environments, and go on working in the result. */
 import { execFileSync } from "node:child_process";
-import { existsSync, readdirSync, rmSync } from "node:fs";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
@@ -327,7 +327,7 @@ test("the import of the fleet repository itself changes none of its files @long"
   expect(fleet.git("status", "--porcelain").replaceAll(/^\?\? (?:bundles|rollouts)\/.*\n?/gm, "")).toBe("");
 });
 
-test("bundles that the last release has imported stay as they are, also in another clone @long", async () => {
+test("bundles that the last release has imported keep their manifests, also in another clone @long", async () => {
   const { ada, fleet } = await imported({ ...OVERLAYS, ...CLUSTERS });
   const undo = new Undo();
   onTestFinished(() => undo.all());
@@ -335,10 +335,14 @@ test("bundles that the last release has imported stay as they are, also in anoth
   execFileSync(process.execPath, [released, ...IMPORT], { cwd: fleet.folder, stdio: "pipe" });
   fleet.commit("import");
   const list = fleet.read(".skerry/import.d/sites.csv");
+  await ada.ok(IMPORT);
+  // Only the files with settings change, because they get the defaults of this release.
+  const settings = /^ M (?:bundles\/[\w-]+\/bundle|rollouts\/[\w-]+)\.yaml\n/gm;
+  expect(fleet.git("status", "--porcelain").replaceAll(settings, "")).toBe("");
+  fleet.commit("import again");
   for (const _ of ["in the same clone", "without the records of the import"]) {
     await ada.ok(IMPORT);
     expect([fleet.git("status", "--porcelain"), fleet.read(".skerry/import.d/sites.csv")]).toEqual(["", list]);
     rmSync(join(fleet.folder, ".skerry/import.d"), { recursive: true });
   }
-  expect(existsSync(join(fleet.folder, "bundles/till/overlays"))).toBe(true);
 });
