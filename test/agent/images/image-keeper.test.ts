@@ -138,7 +138,8 @@ function cluster(...present: KubeObject[]) {
     },
     /** The state of the last revision. */
     sync: async (...wanted: WantedImages[]) =>
-      Object.values([...(await keeper.sync(wanted, ["shop"])).values()].at(-1) ?? {})
+      Object.entries([...(await keeper.sync(wanted, ["shop"])).values()].at(-1) ?? {})
+        .map(([key, value]) => (value === true ? key : value))
         .join(" ")
         .trim(),
     holders: () => all("Pod").flatMap((pod) => (isBallast(pod) ? [] : label(pod))),
@@ -204,8 +205,8 @@ describe("a version", () => {
   });
 
   it.each([
-    [false, /i\/o timeout\. To get images from the hub instead, run .*--images.*`imageMirror`$/],
-    [true, /i\/o timeout\. The node does not use the agent's proxy.*--images.*`imageMirror` true$/],
+    [false, /i\/o timeout\. To get images from the hub instead, run .*--images.*`imageMirror` lacksRegistry$/],
+    [true, /i\/o timeout\. The node does not use the agent's proxy.*--images.*`imageMirror` needsSetUp$/],
   ])("names the mirror if the node does not reach the registry (proxy: %s)", async (hasProxy, message) => {
     const site = cluster();
     site.registries.hasProxy = hasProxy;
@@ -237,7 +238,7 @@ describe("a version", () => {
     const site = cluster();
     const fillAndFree = async () => {
       site.put(node("a", ["Ready", "DiskPressure"]));
-      expect(await site.sync(OLD, NEXT)).toMatch(/^downloading waiting for disk space on node a.* true$/);
+      expect(await site.sync(OLD, NEXT)).toMatch(/^downloading waiting for disk space on node a.* needsDiskSpace$/);
       expect(site.holders()).toEqual(["a till:1"]);
       site.put(node("a"));
       return await site.sync(OLD, NEXT);
@@ -436,10 +437,10 @@ describe("a download that lacks disk space", () => {
     const { site, sync, endRound } = await crampedSite();
     await endRound(17);
     expect(await endRound(25)).toBe(CLEANING);
-    expect(await endRound(25)).toMatch(/starts when 3000 MB more are free.* true$/);
+    expect(await endRound(25)).toMatch(/starts when 3000 MB more are free.* needsDiskSpace$/);
     expect(site.ballasts()).toEqual([]);
     site.clock.advance(HOUR);
-    expect(await sync()).toMatch(/ true$/);
+    expect(await sync()).toMatch(/ needsDiskSpace$/);
     expect(site.ballasts()).toHaveLength(1);
   });
 
@@ -447,7 +448,7 @@ describe("a download that lacks disk space", () => {
     const { site, endRound } = await crampedSite();
     site.faults.set("Pod", new KubeError("policy", "policy read-only denies it", { status: 422, reason: "Invalid" }));
     await endRound(17);
-    expect(await endRound(17)).toMatch(/more are free.* is refused: policy read-only denies it true$/);
+    expect(await endRound(17)).toMatch(/more are free.* is refused: policy read-only denies it needsDiskSpace$/);
   });
 
   it.each<[string, (site: ReturnType<typeof cluster>) => Promise<unknown>]>([
