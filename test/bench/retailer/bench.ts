@@ -5,8 +5,8 @@ import { isolateGit } from "../../support/isolate-git.ts";
 import { releasedPrograms } from "../../support/released-programs.ts";
 import { TREE } from "../checkout.ts";
 import { type BenchResult, type Figure, figureOf, machine, percentile } from "../figures.ts";
-import { savedRetailer, say } from "./saved-retailer.ts";
-import { PEER, ROWS, type Row, type Sample, workingDay } from "./working-day.ts";
+import { PEER, savedRetailer, say } from "./saved-retailer.ts";
+import { ROWS, type Row, type Sample, workingDay } from "./working-day.ts";
 
 /** Two runs of the same program differ by about this factor. */
 const NO_SLOWER = 1.1;

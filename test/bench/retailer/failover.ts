@@ -15,7 +15,7 @@ import { TREE } from "../checkout.ts";
 import { type BenchResult, type Figure, figureOf, machine } from "../figures.ts";
 import { memoryOf } from "../solo-site.ts";
 import { BUNDLE, openDesk } from "./desk.ts";
-import { get, SLOWLY, untilStarted, useDefaultLease, usePostgres } from "./hub-work.ts";
+import { get, SLOWLY, untilStarted, upgrade, useDefaultLease, usePostgres } from "./hub-work.ts";
 import { type MemoryLimit, memoryLimit } from "./memory-limit.ts";
 import { savedRetailer, say } from "./saved-retailer.ts";
 
@@ -62,6 +62,7 @@ export async function failover(args: string[]): Promise<BenchResult> {
 async function play(fleet: RunningFleet, online: readonly SimulatedSite[], undo: Undo): Promise<Figure[]> {
   const postgres = await PostgresServer.start();
   undo.add(() => postgres.remove());
+  await upgrade(fleet);
   useDefaultLease(fleet);
   await usePostgres(fleet, postgres);
   const desk = await openDesk(fleet);

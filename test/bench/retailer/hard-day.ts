@@ -10,7 +10,7 @@ import { TREE } from "../checkout.ts";
 import { cpuOf } from "../processor-time.ts";
 import { memoryOf } from "../solo-site.ts";
 import { openDesk } from "./desk.ts";
-import { get, outage, releaseToAll, restart, useDefaultLease, usePostgres } from "./hub-work.ts";
+import { get, outage, releaseToAll, restart, upgrade, useDefaultLease, usePostgres } from "./hub-work.ts";
 import { bareSignatures, bareTls } from "./limits.ts";
 
 /** A larger fleet takes longer, so at this pace fleets of all sizes get about as many questions. */
@@ -45,6 +45,7 @@ export async function hardDay(folder: string, store: StoreName): Promise<HardDay
     undo.add(() => postgres?.remove());
     const { fleet, online } = await savedFleet(folder, join(TREE, "dist"), undo);
     const { dir, hub } = fleet;
+    await upgrade(fleet);
     useDefaultLease(fleet);
     if (postgres !== null) await usePostgres(fleet, postgres);
     const desk = await openDesk(fleet);

@@ -29,6 +29,12 @@ export async function usePostgres({ hub }: RunningFleet, postgres: PostgresServe
   await postgres.sql("ANALYZE", url);
 }
 
+/** At its first start, a hub migrates and verifies what the last release has stored. */
+export async function upgrade(fleet: RunningFleet): Promise<void> {
+  await restart(fleet, []);
+  await fleet.stop();
+}
+
 export async function restart(fleet: RunningFleet, online: readonly SimulatedSite[]): Promise<void> {
   await fleet.restart(0, online);
   await untilStarted(fleet, online);

@@ -4,7 +4,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
-import Sqlite from "better-sqlite3";
 import { type RunningFleet, savedFleet } from "../../lab/demo/simulated-fleet.ts";
 import { Undo } from "../../lab/demo/undo.ts";
 import { waitFor, waitUntil } from "../../support/wait.ts";
@@ -12,18 +11,10 @@ import { percentile } from "../figures.ts";
 import { cpuOf } from "../processor-time.ts";
 import { memoryOf } from "../solo-site.ts";
 import { BUNDLE, type Desk, openDesk } from "./desk.ts";
-import { atRest, get, releaseToAll, restart, SLOWLY } from "./hub-work.ts";
+import { atRest, get, releaseToAll, restart, SLOWLY, upgrade } from "./hub-work.ts";
 import { firstScreenBytes, pagesOf } from "./pages.ts";
 import { startOtherRuns, storeWeekOfTrouble } from "./troubled-week.ts";
 
-export const PEER = "0.11.0";
-/** The fleet was saved by today's hub. The peer refuses its schema, and stores trouble otherwise. */
-const TO_PEER_SCHEMA = `
-  PRAGMA user_version = 19;
-  UPDATE sites SET body = json_remove(body, '$.trouble');
-  UPDATE sites SET body = json_replace(body, '$.outages',
-    json((SELECT json_group_array(json_set(json(value), '$.after', json('{}'))) FROM json_each(body, '$.outages'))))
-    WHERE json_type(body, '$.outages') = 'array';`;
 const STATUS_CALLS = 3;
 /** Some of the hub's work comes once a minute. */
 const REST_SAMPLE_MS = 60_000;
@@ -64,13 +55,9 @@ export async function workingDay(
   try {
     const { fleet, online } = await savedFleet(folder, programs, undo);
     const desk = await openDesk(fleet);
-    if (isPeer) {
-      new Sqlite(join(fleet.dir, "hub/hub.db")).exec(TO_PEER_SCHEMA).close();
-      // At its first start, a hub verifies all site records that another release has stored.
-      await fleet.restart(0, []);
-    }
-    // The peer keeps no such history.
-    if (isTroubled && !isPeer) storeWeekOfTrouble(fleet);
+    await upgrade(fleet);
+    for (const site of fleet.sites) site.isOfLastRelease = isPeer;
+    if (isTroubled) storeWeekOfTrouble(fleet);
     await restart(fleet, online);
     const pid = fleet.hub.pid();
     const sample: Sample = { start: cpuOf(pid), memoryAtRest: memoryOf(pid).now };

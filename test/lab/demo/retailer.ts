@@ -67,6 +67,8 @@ interface RetailerOptions {
    */
   isBrief?: boolean;
   countsCrashes?: boolean;
+  /** The folder with the hub that plays the past. The default is `dist/`. */
+  programs?: string;
   say?(text: string): void;
   /** Is called when the hub has started for the last time, before the youngest stores join. */
   onToday?(fleet: SimulatedFleet): void;
@@ -74,10 +76,10 @@ interface RetailerOptions {
 
 /** Plays the past with clocks that are set back, and returns the fleet on a quiet day. */
 export async function retailer(
-  { sites: count, isBrief = false, countsCrashes = false, say = () => {}, onToday }: RetailerOptions,
+  { sites: count, isBrief = false, countsCrashes = false, programs, say = () => {}, onToday }: RetailerOptions,
   undo: Undo,
 ): Promise<SimulatedFleet> {
-  const fleet = await simulatedFleet(count, undo);
+  const fleet = await simulatedFleet(count, undo, programs);
   for (const site of fleet.sites) site.countsCrashes = countsCrashes;
   const online = new Set<SimulatedSite>();
   const hits = (index: number, [step, first]: readonly [number, number]): boolean => index % step === first;

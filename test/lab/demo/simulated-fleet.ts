@@ -39,6 +39,8 @@ export interface RunningFleet {
   sites: readonly SimulatedSite[];
   /** Starts the hub again with a clock that is this far in the past, and connects these sites. */
   restart(agoMs: number, online: readonly SimulatedSite[]): Promise<void>;
+  /** Stops the hub, and disconnects all sites. */
+  stop(): Promise<void>;
   /** Starts a second hub, which stands by. The result kills the leader, and waits for the other. */
   addStandby(): Promise<(online: readonly SimulatedSite[]) => Promise<void>>;
   connect(sites: readonly SimulatedSite[]): Promise<void>;
@@ -55,14 +57,14 @@ export interface SimulatedFleet extends RunningFleet {
   release(subject: string, releases: readonly Release[]): Promise<void>;
 }
 
-export async function simulatedFleet(count: number, undo: Undo): Promise<SimulatedFleet> {
+export async function simulatedFleet(count: number, undo: Undo, programs: string = DIST): Promise<SimulatedFleet> {
   const dir = temporaryFolder(undo);
   mkdirSync(join(dir, "served"));
   const { key, cert } = selfSigned([HUB_NAME, "127.0.0.1"], Date.now() - 365 * DAY_MS);
   writeFileSync(join(dir, "hub.key"), key, { mode: 0o600 });
   writeFileSync(join(dir, "hub.crt"), cert);
   writeFileSync(join(dir, "assign"), formatEd25519(keys.assign, "assign"), { mode: 0o600 });
-  const fleet = await fleetIn(dir, count, DIST, undo);
+  const fleet = await fleetIn(dir, count, programs, undo);
   const repository = new RetailerRepository(createRepository(join(dir, "served"), "fleet.git"), fleet.root.document);
   return {
     ...fleet,
@@ -131,9 +133,15 @@ async function fleetIn(dir: string, count: number, programs: string, undo: Undo)
     gitUrl,
     root,
     clock,
-    hub: { url: `http://127.0.0.1:${ports.http}`, programs, configFile, pid: () => program?.pid ?? 0 },
+    hub: {
+      url: `http://127.0.0.1:${ports.http}`,
+      programs,
+      configFile,
+      pid: () => (program?.hasEnded === false ? program.pid : 0),
+    },
     sites,
     connect,
+    stop,
     restart: async (ms, online) => {
       await stop();
       const isLater = program !== undefined && ms !== agoMs;

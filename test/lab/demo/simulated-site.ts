@@ -56,6 +56,8 @@ export class SimulatedSite extends FakeSite {
   isInstant = false;
   /** The counts are all zero, and make a report as large as that of an agent. */
   countsCrashes = false;
+  /** An agent of 0.12.0 leaves the counts out until the hub has announced itself. */
+  isOfLastRelease = false;
   /** Counts the passwords and messages that the site has signed. */
   signed = 0;
   readonly backoff: ReconnectDelays = { firstSpreadMs: 0, baseMs: 500, maxMs: 2_000 };
@@ -170,14 +172,15 @@ export class SimulatedSite extends FakeSite {
     this.#reported = items;
     if (events.length > 0) await this.event(...events);
     const now = this.#options.clock.now();
-    const sent = this.countsCrashes && this.#knowsHub ? items.map((item) => withNoCrashes(item, now)) : items;
+    const isWhole = this.#knowsHub || !this.isOfLastRelease;
+    const sent = this.countsCrashes && isWhole ? items.map((item) => withNoCrashes(item, now)) : items;
     await super.say(kind, { ...body, items: sent, facts: this.#facts() });
   }
 
   #answer(ask: Ask): Answer | null {
     if (ask.what === "announce") {
       this.#knowsHub = true;
-      if (this.countsCrashes) void this.report();
+      if (this.isOfLastRelease) void this.report();
       return null;
     }
     return {
