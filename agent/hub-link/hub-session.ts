@@ -92,6 +92,8 @@ export class HubSession {
   private resends = 0;
   private isHelloSent = false;
   private hasHubAnnounced = false;
+  /** After such a hello, the hub's acknowledgement takes the place of `announce`. */
+  private hasSaidUnchanged = false;
   private isAcknowledged = false;
   private sending: Promise<void> | null = null;
   private hasNewerReport = false;
@@ -135,15 +137,19 @@ export class HubSession {
   }
 
   async onConnect(): Promise<void> {
-    const { store, sender, boot, agent, trust } = this.deps;
+    const { store, clock, sender, boot, agent, trust } = this.deps;
+    // Another broker may lose a hello, and the site repeats only its reports.
+    this.hasSaidUnchanged = this.link?.isDirect === true && this.lastReport?.number === store.counters().reportAcked;
     this.isHelloSent = false;
     this.hasHubAnnounced = false;
-    this.lastReport = null;
+    if (!this.hasSaidUnchanged) this.lastReport = null;
     this.lastEvents = null;
     this.resends = 0;
     const { root, record } = trust();
     const numbers = { root: root?.document.number ?? 0, record: record?.number ?? 0 };
     const hello = buildHello(store, { boot, agent, set: this.currentAssignment(), ...numbers });
+    if (this.hasSaidUnchanged) hello.unchangedAt = formatTimestamp(clock.now());
+    // The hub accepts a packet as large as the hello only after it has acknowledged this one.
     await this.send("presence", this.presenceFrame(true), true);
     await this.send("up/hello", signFrame(sender, { kind: "up/hello", body: hello }));
     this.isHelloSent = true;
@@ -250,8 +256,8 @@ export class HubSession {
 
   private async sendDue(report: UnnumberedReport, everyMs: number): Promise<void> {
     const { store, clock, sender, boot } = this.deps;
-    if (this.link?.connected !== true || !this.isHelloSent) return;
     const now = clock.monotonic();
+    if (this.link?.connected !== true || !this.isHelloSent) return this.noteUnsentChange(report, now, everyMs);
     const { reportAcked, eventAcked } = store.counters();
     const resendMs = backoffMs(RESEND, this.resends);
     const isOverdue = (sent: SentMessage | null, acked: number) =>
@@ -278,6 +284,13 @@ export class HubSession {
     if (newest === undefined) return;
     this.lastEvents = { number: newest.number, at: clock.monotonic() };
     await this.send("up/event", signFrame(sender, { kind: "up/event", body: { boot, events } }));
+  }
+
+  /** The next hello must not say that nothing has changed, even if the change is undone by then. */
+  private noteUnsentChange(report: UnnumberedReport, now: number, everyMs: number): void {
+    // Without a connection, a report describes no network.
+    const comparable = { ...report, network: this.lastReport?.report.network };
+    if (isReportDue(comparable, this.lastReport, now, everyMs)) this.forgetReport();
   }
 
   /** Returns the time in ms until the next report or resend is due, or null if none is. */
@@ -340,6 +353,7 @@ export class HubSession {
     // This ack confirms messages of an earlier start of this agent.
     if (ack.boot !== boot) return;
     this.deps.onAck?.();
+    if (this.hasSaidUnchanged && !this.hasHubAnnounced) this.expectNews();
     if (Math.max(ack.report, ack.event) > HIGHEST_NUMBER)
       return this.reportRefusal(frame, { code: "malformed", words: "the ack has a number that no message can have" });
     // After the loss of a disk, the hub ignores a report whose number has been used before.
@@ -351,13 +365,17 @@ export class HubSession {
     this.deps.onChange();
   }
 
+  private expectNews(): void {
+    this.hasHubAnnounced = true;
+    // The hub has not announced what was published between the site's last poll and its hello.
+    this.deps.onNews();
+  }
+
   private answerQuestion(frame: Uint8Array, ask: Ask): void {
     if (ask.what === "diagnostics")
       return this.reportRefusal(frame, { code: "unsupported", words: `this version does not support ${ask.what}` });
     if (ask.what === "announce") {
-      this.hasHubAnnounced = true;
-      // The hub has not announced what was published between the site's last poll and its hello.
-      this.deps.onNews();
+      this.expectNews();
       return this.deps.onChange();
     }
     if (ask.what === "sync") {

@@ -18,6 +18,8 @@ export interface Link {
   /** Replaces the connection at once, and retries often for `forMs`. */
   renew?(forMs: number): void;
   readonly connected: boolean;
+  /** Is true if the current connection is known to end at the hub, and not at another broker. */
+  readonly isDirect?: boolean;
   /** The bytes sent and received over all connections of this link. */
   readonly bytes: { up: number; down: number };
   /** If a proxy inspects TLS on the way to the hub, this is the issuer of its certificate. */

@@ -182,6 +182,10 @@ export function keepConnected(
     get proxyIssuer() {
       return current?.proxyIssuer;
     },
+    get isDirect() {
+      // Only the hub itself offers the files of its mirror.
+      return current?.offersFiles === true;
+    },
     get network() {
       return current?.network;
     },

@@ -147,6 +147,8 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     // The id is read now, because a second CONNECT could change it before the message is stored.
     const { client } = session;
     const isWill = packet === session.will;
+    // A site says that it is online for brokers that retain its will. Its hello tells the hub.
+    if (!isWill && packet.topic.endsWith("/presence")) return done();
     const { frame } = messageOf(packet);
     session.waitingBytes += frame.byteLength;
     admission.messageCame();
@@ -268,7 +270,10 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
         session.connection = answer;
         delete session.question;
         session.socket.maxPacketBytes = PACKET_MAX_BYTES;
+        // The acknowledgements and the retained assignment leave in one TLS record.
+        session.socket.cork();
         if (client !== null) subscriptions.subscribe(session.client, client);
+        setImmediate(() => session.socket.uncork());
         question.answered();
         done();
       }

@@ -1,6 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
 import type { Clock } from "../../shared/ports.ts";
-import type { Fleet, Site } from "../fleet/site.ts";
+import type { Fleet } from "../fleet/site.ts";
 import { MIN_WITNESSES, SAME_WITHIN_MS, WRONG_BY_MS, type WrongClock, wrongClockOf } from "../fleet/wrong-clock.ts";
 
 /** Without a sign of trouble, the clocks of all sites are compared only this often. */
@@ -23,10 +23,8 @@ export class ClockWatch {
     this.clock = clock;
   }
 
-  /** Call this when the site's newest report has just arrived. */
-  noteReport({ id, report }: Site): void {
-    if (report === null) return;
-    const siteTime = Date.parse(report.body.at);
+  /** Call this when a message with the site's own time has just arrived. */
+  noteTime(id: string, siteTime: number): void {
     this.zeros.set(id, siteTime - this.clock.monotonic());
     if (this.suspicion !== null || Math.abs(this.clock.now() - siteTime) > WRONG_BY_MS) this.compared = null;
   }

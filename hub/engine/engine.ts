@@ -440,14 +440,14 @@ export class Engine implements HubPort, BusEvents {
         ({ id, report }) => report !== null && hasNewFailure(report.body, this.state.site(id).report?.body),
       );
       await this.storeReceived(received);
-      for (const site of reported) this.clockWatch.noteReport(site);
+      for (const [site, time] of received.siteTimes) this.clockWatch.noteTime(site, Date.parse(time));
       await this.commit("preview", this.diffCollector.verifyAnswers(received.answers));
       accept();
       this.publisher.answer(received);
       for (const site of received.presences) this.state.setPresence(site);
       this.state.unstoredConnections = received.unstoredConnections;
-      // Only a report shows the site's time, which the hub needs before it opens a window.
-      for (const { id } of reported) this.reconnectWait.siteReturned(id, clock.monotonic());
+      // The hub needs a site's time before it opens a window.
+      for (const site of received.siteTimes.keys()) this.reconnectWait.siteReturned(site, clock.monotonic());
       if (received.presences.length > 0) this.wakeTimer.wakeWithin(FOLLOW_UP_MS);
       if (received.sites.length > 0) this.decideWithin(hasFailure ? 0 : this.restsUntil - clock.monotonic());
       else if (received.presences.length > 0) this.notifySubscribers();

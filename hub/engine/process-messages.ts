@@ -2,7 +2,7 @@ import type { SiteEvent } from "../../shared/contract/messages/event.ts";
 import type { Ack, Answer, Hello } from "../../shared/contract/messages/protocol.ts";
 import { AppError, type ErrorCode, formatError, isRefusal } from "../../shared/errors.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
-import { applyMessage } from "../fleet/apply-message.ts";
+import { applyMessage, confirmsReport } from "../fleet/apply-message.ts";
 import { cloneProblem, recordBoot } from "../fleet/clones.ts";
 import { countRows, DAILY_LIMIT } from "../fleet/daily-limit.ts";
 import { recordConnect, recordRestart } from "../fleet/reconnects.ts";
@@ -28,6 +28,10 @@ export interface ProcessedMessages {
   unstoredConnections: ProcessedMessages["connections"];
   /** The keys are site ids. */
   acks: ReadonlyMap<string, Ack>;
+  /** Holds the site's own time for each site that has sent a new report, or confirmed its last. */
+  siteTimes: ReadonlyMap<string, string>;
+  /** These sites have only confirmed their last report, and take the ack for `announce`. */
+  unchanged: ReadonlySet<string>;
   trustVersions: readonly SiteTrustVersions[];
   answers: readonly { site: string; body: Answer }[];
   /**
@@ -91,6 +95,8 @@ class MessageProcessor {
   private readonly events: ProcessedMessages["events"][number][] = [];
   private readonly connections: ProcessedMessages["connections"][number][] = [];
   private readonly acks = new Map<string, { boot: string; full: boolean }>();
+  private readonly siteTimes = new Map<string, string>();
+  private readonly unchanged = new Set<string>();
   private readonly trustVersions = new Map<string, SiteTrustVersions>();
   private readonly answers: ProcessedMessages["answers"][number][] = [];
   private readonly withoutHello = new Set<string>();
@@ -124,7 +130,7 @@ class MessageProcessor {
         after = recordConnect(recordRestart(after, before, this.now), this.now, this.hubUptimeMs);
         this.detectRestore(message.body, before);
         this.withoutHello.delete(site);
-        this.acks.set(site, { boot: message.body.boot, full: message.body.report > (before.report?.body.number ?? 0) });
+        this.acknowledgeHello(message.body, before);
         // A hello does not say which head the site has, so the head comes from the last report.
         this.addTrustVersions(site, { ...message.body, head: before.report?.body.head ?? 0 }, true);
         break;
@@ -132,8 +138,9 @@ class MessageProcessor {
       case "report":
         after = withEndedPins(after, this.state.assignments.get(site)?.assigned ?? {}, this.state.runs);
         this.acks.set(site, { boot: message.body.boot, full: false });
-        if (after.report !== before.report)
-          this.addTrustVersions(site, { ...message.body, head: message.body.head ?? 0 }, false);
+        if (after.report === before.report) break;
+        this.siteTimes.set(site, message.body.at);
+        this.addTrustVersions(site, { ...message.body, head: message.body.head ?? 0 }, false);
         break;
       case "event":
         after = this.addEvents(
@@ -172,6 +179,8 @@ class MessageProcessor {
       connections: this.sites.size === 0 ? [] : connections,
       unstoredConnections: this.sites.size === 0 ? connections : [],
       acks: new Map(acks),
+      siteTimes: this.siteTimes,
+      unchanged: this.unchanged,
       trustVersions: [...this.trustVersions.values()],
       answers: this.answers,
       withoutHello: [...this.withoutHello],
@@ -184,6 +193,21 @@ class MessageProcessor {
 
   private site(id: string): Site {
     return this.sites.get(id) ?? this.presences.get(id) ?? this.state.site(id);
+  }
+
+  /** The hub asks for a whole report if it lacks the one to which the hello refers. */
+  private acknowledgeHello(hello: Hello, site: Site): void {
+    const { boot, report, unchangedAt } = hello;
+    this.unchanged.delete(site.id);
+    if (unchangedAt === undefined) {
+      this.acks.set(site.id, { boot, full: report > (site.report?.body.number ?? 0) });
+      return;
+    }
+    const isConfirmed = confirmsReport(hello, site);
+    this.acks.set(site.id, { boot, full: !isConfirmed });
+    if (!isConfirmed) return;
+    this.siteTimes.set(site.id, unchangedAt);
+    this.unchanged.add(site.id);
   }
 
   private addConnectionChange(changed: Site): Site {

@@ -90,7 +90,8 @@ export class Publisher {
     trustVersions,
     answers,
     withoutHello,
-  }: Pick<ProcessedMessages, "acks" | "trustVersions" | "answers" | "withoutHello">): void {
+    unchanged,
+  }: Pick<ProcessedMessages, "acks" | "unchanged" | "trustVersions" | "answers" | "withoutHello">): void {
     this.questions.onAnswers(answers);
     if (this.channels === null) return;
     const { signer, state } = this.options;
@@ -105,7 +106,7 @@ export class Publisher {
       relay.onTrustVersions(site, versions, isNewConnection);
       if (!isNewConnection) continue;
       this.greeted.add(site);
-      this.ask({ site, id: "announce", timeoutMs: 0, what: "announce", hub: VERSION });
+      if (!unchanged.has(site)) this.ask({ site, id: "announce", timeoutMs: 0, what: "announce", hub: VERSION });
     }
   }
 

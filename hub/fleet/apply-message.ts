@@ -44,7 +44,8 @@ function withMessage(site: Site, message: SiteMessage, at: number): Site {
         : { ...site, presence: "offline", offlineAt: endOfConnection(site, at) };
     case "hello": {
       const { boot, agent } = message.body;
-      return { ...site, boot, agent, heardAt: at, presence: "online", awaitsFirstReport: true };
+      const greeted: Site = { ...site, boot, agent, heardAt: at, presence: "online" };
+      return confirmsReport(message.body, site) ? greeted : { ...greeted, awaitsFirstReport: true };
     }
     case "report":
       if (!isNewer(message.body, site)) return { ...site, heardAt: at };
@@ -60,6 +61,12 @@ function withMessage(site: Site, message: SiteMessage, at: number): Site {
     case "answer":
       return { ...site, boot: message.body.boot, heardAt: at };
   }
+}
+
+/** Returns true if the hello says that the stored report is still true, so that none follows. */
+export function confirmsReport({ unchangedAt, boot, report }: Hello, site: Site): boolean {
+  const stored = site.report?.body;
+  return unchangedAt !== undefined && stored?.number === report && stored.boot === boot;
 }
 
 /** A separate broker may tell a new hub of an end that the previous hub knew already. */

@@ -110,14 +110,12 @@ export function publicKeyFromWire(wire: Uint8Array): PublicKey {
   return isSecurityKeyType(type) ? { ...plain, type, application, wire: Buffer.from(wire) } : plain;
 }
 
-/**
- * A hub parses one ed25519 key for each site, and importing it as SPKI takes a tenth of the time
- * that JWK does.
- */
+/** A hub parses one ed25519 key for each site, and the raw format is the fastest to import. */
 function readEd25519(reader: SshReader, wire: Uint8Array): SoftwareKey {
-  const spki = Buffer.concat([ED25519_SPKI, ed25519Point(reader)]);
+  const point = ed25519Point(reader);
   reader.end();
-  const keyObject = createPublicKey({ key: spki, format: "der", type: "spki" });
+  const keyObject = createPublicKey({ key: point, format: "raw-public", asymmetricKeyType: "ed25519" });
+  const spki = Buffer.concat([ED25519_SPKI, point]);
   // The bytes are copied because a small Buffer would keep its whole pool of 64 KB in memory.
   return { type: "ssh-ed25519", wire: Buffer.from(Uint8Array.from(wire).buffer), spki: sha256Hex(spki), keyObject };
 }

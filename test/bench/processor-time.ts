@@ -22,8 +22,21 @@ export async function runTimed(
 
 /** Returns the processor time of all threads of a running process, in ms. */
 export function cpuOf(pid: number): number {
+  return timesInStat(pid, 11);
+}
+
+/** Returns the processor time of the child processes that have ended, in ms. */
+export function cpuOfEndedChildren(pid: number): number {
+  return timesInStat(pid, 13);
+}
+
+/** Adds a user time and the system time after it. The fields count from the end of the name. */
+function timesInStat(pid: number, field: number): number {
   const [, fields = ""] = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ");
-  const [user = 0, system = 0] = fields.split(" ").slice(11, 13).map(Number);
+  const [user = 0, system = 0] = fields
+    .split(" ")
+    .slice(field, field + 2)
+    .map(Number);
   return (user + system) * CLOCK_TICK_MS;
 }
 

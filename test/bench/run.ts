@@ -10,6 +10,7 @@ import { COMPARE_HELP, compare } from "./compare.ts";
 import { copyMemory } from "./copy-memory.ts";
 import { drift } from "./drift.ts";
 import { type BenchResult, inLines } from "./figures.ts";
+import { firstApply } from "./first-apply.ts";
 import { firstSync } from "./first-sync.ts";
 import { FLEET_HELP, fleet } from "./fleet/bench.ts";
 import { fuzzVerify } from "./fuzz-verify.ts";
@@ -53,6 +54,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   "git-idle": gitIdle,
   "git-packs": gitPacks,
   apply,
+  "first-apply": firstApply,
   noop,
   shop,
   drift,

@@ -7,6 +7,7 @@ import {
   positiveInteger,
   shortDigest,
   textPattern,
+  timestamp,
   version,
 } from "../documents/schema-types.ts";
 import { diff } from "./diff.ts";
@@ -110,6 +111,11 @@ export const hello = z.object({
   record: count,
   /** Proves `assignment`, `report` and `event` to a hub that has lost its data. */
   shown: z.optional(hubFrames),
+  /**
+   * The site's time, if nothing has changed since the report with the number `report`. The site
+   * then sends no report for this connection, unless the hub asks for one.
+   */
+  unchangedAt: z.optional(timestamp),
 });
 export type Hello = z.infer<typeof hello>;
 

@@ -36,11 +36,14 @@ export function talkingSite({
   const sent: { kind: TopicKind; body: Record<string, unknown>; retain: boolean }[] = [];
   const relayed: TrustMessage[] = [];
   const counts = { changes: 0, pulls: 0, news: 0 };
-  const line = { connected: true, broken: false, acknowledged: Promise.resolve() };
+  const line = { connected: true, isDirect: false, broken: false, acknowledged: Promise.resolve() };
   let trust = trustUnder(trustedRoot());
   const link: Link = {
     get connected() {
       return line.connected;
+    },
+    get isDirect() {
+      return line.isDirect;
     },
     bytes: { up: 0, down: 0 },
     proxyIssuer: "CN=Filter",

@@ -62,7 +62,7 @@ export async function retailerBench(args: string[]): Promise<BenchResult> {
       const folder = await savedRetailer(count);
       for (let run = 1; run <= runs; run += 1) {
         for (const side of sides) {
-          const sample = await workingDay(folder, side, wanted, values.troubled);
+          const sample = await workingDay(folder, side.programs, wanted, values.troubled);
           (side.isPeer ? peer : own).push(sample);
           say(`${count} sites, run ${run}, ${side.isPeer ? PEER : "this tree"}: ${JSON.stringify(sample)}`);
         }
@@ -86,7 +86,7 @@ function figuresOf(own: readonly Sample[], peer: readonly Sample[]): Figure[] {
   return [
     figure("JSON for the first screen of any page, without the map", "B", "pages", 300_000),
     figure("site ls, in command and hub", "ms", "list", NO_SLOWER * old("list")),
-    figure("the hub's time from its start until all sites are back", "ms", "start", NO_SLOWER * old("start")),
+    figure("the hub's time from its start until all sites are back", "ms", "start", 0.6 * old("start")),
     figure("the hub's time for a release to all sites", "ms", "rollout", NO_SLOWER * old("rollout")),
     figure("the hub's time for starting the other runs", "ms", "otherRuns", NO_SLOWER * old("otherRuns")),
     figure("the hub's memory at rest", "MB", "memoryAtRest", NO_SLOWER * old("memoryAtRest")),

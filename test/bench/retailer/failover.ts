@@ -62,7 +62,7 @@ export async function failover(args: string[]): Promise<BenchResult> {
 async function play(fleet: RunningFleet, online: readonly SimulatedSite[], undo: Undo): Promise<Figure[]> {
   const postgres = await PostgresServer.start();
   undo.add(() => postgres.remove());
-  await upgrade(fleet);
+  await upgrade(fleet, online);
   useDefaultLease(fleet);
   await usePostgres(fleet, postgres);
   const desk = await openDesk(fleet);

@@ -45,7 +45,7 @@ export async function hardDay(folder: string, store: StoreName): Promise<HardDay
     undo.add(() => postgres?.remove());
     const { fleet, online } = await savedFleet(folder, join(TREE, "dist"), undo);
     const { dir, hub } = fleet;
-    await upgrade(fleet);
+    await upgrade(fleet, online);
     useDefaultLease(fleet);
     if (postgres !== null) await usePostgres(fleet, postgres);
     const desk = await openDesk(fleet);

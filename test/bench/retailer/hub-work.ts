@@ -29,9 +29,12 @@ export async function usePostgres({ hub }: RunningFleet, postgres: PostgresServe
   await postgres.sql("ANALYZE", url);
 }
 
-/** At its first start, a hub migrates and verifies what the last release has stored. */
-export async function upgrade(fleet: RunningFleet): Promise<void> {
-  await restart(fleet, []);
+/**
+ * At its first start, a hub migrates and verifies what the last release has stored. The sites also
+ * report, so that the next start finds a fleet that was running a moment ago.
+ */
+export async function upgrade(fleet: RunningFleet, online: readonly SimulatedSite[]): Promise<void> {
+  await restart(fleet, online);
   await fleet.stop();
 }
 

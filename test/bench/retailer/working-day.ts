@@ -47,7 +47,7 @@ export type Sample = Partial<Record<Row | Detail, number>>;
 
 export async function workingDay(
   folder: string,
-  { programs, isPeer }: { programs: string; isPeer: boolean },
+  programs: string,
   rows: readonly Row[],
   isTroubled: boolean,
 ): Promise<Sample> {
@@ -55,8 +55,7 @@ export async function workingDay(
   try {
     const { fleet, online } = await savedFleet(folder, programs, undo);
     const desk = await openDesk(fleet);
-    await upgrade(fleet);
-    for (const site of fleet.sites) site.isOfLastRelease = isPeer;
+    await upgrade(fleet, online);
     if (isTroubled) storeWeekOfTrouble(fleet);
     await restart(fleet, online);
     const pid = fleet.hub.pid();

@@ -65,7 +65,7 @@ it("before its answer a connection can send only small packets", async () => {
 it("after the answer its messages are delivered, and it gets what is retained", async () => {
   await bus.publish(`${SITE}/down/assign`, Buffer.from("set 1"), { retain: true });
   const client = await connected();
-  client.send(publishPacket(PRESENCE, "online"), subscribePacket(`${SITE}/down/#`, 2));
+  client.send(publishPacket(REPORT, "report"), subscribePacket(`${SITE}/down/#`, 2));
   await waitFor(() => expect(client.types()).toEqual([CONNACK, SUBACK, PUBLISH]));
   expect(delivered()).toEqual([]);
   const question = client.bytes().toString();
@@ -75,14 +75,20 @@ it("after the answer its messages are delivered, and it gets what is retained", 
     expect(client.types().toSorted()).toEqual([CONNACK, PUBLISH, PUBLISH, PUBACK, PUBACK, SUBACK].toSorted()),
   );
   expect(client.bytes().toString()).toContain("set 1");
-  expect(delivered()).toEqual(["online"]);
+  expect(delivered()).toEqual(["report"]);
   expect(bus.connections()).toEqual(new Map([["pos-1", { proxy: "CN=Filter" }]]));
+
+  // The hello says that a site is online, so of its presence only the will reaches the hub.
+  client.send(publishPacket(PRESENCE, "online", { id: 4 }));
+  await waitFor(() => expect(client.types().filter((type) => type === PUBACK)).toHaveLength(3));
+  client.socket.destroy();
+  await waitFor(() => expect(delivered()).toEqual(["report", "offline"]));
 });
 
 it("the connection that a site replaces is closed, and the site does not count as offline", async () => {
   const prove = async () => {
     const client = await connected();
-    client.send(publishPacket(PRESENCE, "online"), subscribePacket(`${SITE}/down/#`, 2));
+    client.send(publishPacket(REPORT, "report"), subscribePacket(`${SITE}/down/#`, 2));
     await waitFor(() => expect(client.bytes().toString()).toContain("identify-"));
     const id = /identify-[0-9a-f]{32}/.exec(client.bytes().toString())?.[0] ?? "";
     client.send(publishPacket(ANSWER, id, { id: 3 }));
@@ -93,7 +99,7 @@ it("the connection that a site replaces is closed, and the site does not count a
   await prove();
   await waitFor(() => expect(older.socket.closed).toBe(true));
   await settle();
-  expect(delivered()).toEqual(["online", "online"]);
+  expect(delivered()).toEqual(["report", "report"]);
 });
 
 it("the port without TLS refuses a wrong password, and a site without one", async () => {

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { SiteEvaluator } from "../../../hub/rollout/site-evaluator.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { VERSION } from "../../../shared/version.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
@@ -68,4 +69,35 @@ test("a site that returns unhealthy is evaluated, but the other site is not", as
   await loseConnection();
   lab.site("s-2").unhealthy.set("pos", "CrashLoopBackOff");
   expect((await workForReturn()).evaluated).toEqual(new Set(["s-2"]));
+});
+
+const unchangedAt = (): string => formatTimestamp(lab.clock.now());
+
+test("after a restart, hellos that confirm the stored reports are enough for a new run to begin", async () => {
+  await lab.kill();
+  lab.publish(2);
+  lab.deploy(rollout("1.1.0"));
+  await lab.start();
+  lab.trace.length = 0;
+  for (const site of lab.sites.values()) await site.hello({ report: site.number, unchangedAt: unchangedAt() });
+  // The hub would wait a minute for sites that it does not count as back.
+  for (let second = 0; second < 20; second += 1) {
+    lab.clock.advance(1_000);
+    await lab.settle();
+  }
+
+  expect(lab.site("s-1").version("pos")).toBe("1.1.0");
+  expect(lab.site("s-2").acks.at(-1)?.full).toBeUndefined();
+  expect(lab.trace).not.toContain("bus.ask");
+});
+
+test.each([
+  ["an earlier report", (number: number) => ({ report: number - 1 })],
+  ["the report of another start", (number: number) => ({ report: number, boot: "f".repeat(16) })],
+])("a hello that confirms %s is asked for a new report", async (_, claim) => {
+  const site = lab.site("s-2");
+  await site.hello({ ...claim(site.number), unchangedAt: unchangedAt() });
+  lab.clock.advance(2_000);
+  await lab.settle();
+  expect(site.acks.at(-1)?.full).toBe(true);
 });

@@ -111,7 +111,7 @@ async function fleetIn(dir: string, count: number, programs: string, undo: Undo)
   let agoMs = 0;
   const clock: Clock = { ...systemClock, now: () => Date.now() - agoMs };
   // A large fleet sends five reports a second.
-  const common = { root, clock, reportEveryMs: Math.max(30_000, 200 * count) };
+  const common = { root, clock, reportEveryMs: Math.max(30_000, 200 * count), isOfLastRelease: programs !== DIST };
   const sites = Array.from(
     { length: count },
     (_, index) => new SimulatedSite({ ...common, id: storeAt(index).id, applyMs: 1_000 + ((index * 997) % 6_000) }),

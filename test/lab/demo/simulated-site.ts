@@ -7,6 +7,7 @@ import type { SiteFacts } from "../../../shared/contract/messages/facts.ts";
 import {
   type Answer,
   type Ask,
+  type Hello,
   parseTopic,
   type TopicKind,
   topicOf,
@@ -31,6 +32,8 @@ interface Options {
   /** How long the site needs to apply a version. */
   applyMs: number;
   reportEveryMs: number;
+  /** An agent of 0.12.0 begins with a short report, and sends a whole one after `announce`. */
+  isOfLastRelease: boolean;
 }
 
 /** Holds what a site needs to go on in another process. */
@@ -56,8 +59,6 @@ export class SimulatedSite extends FakeSite {
   isInstant = false;
   /** The counts are all zero, and make a report as large as that of an agent. */
   countsCrashes = false;
-  /** An agent of 0.12.0 leaves the counts out until the hub has announced itself. */
-  isOfLastRelease = false;
   /** Counts the passwords and messages that the site has signed. */
   signed = 0;
   readonly backoff: ReconnectDelays = { firstSpreadMs: 0, baseMs: 500, maxMs: 2_000 };
@@ -66,6 +67,7 @@ export class SimulatedSite extends FakeSite {
   readonly #connection: { link: Link | null };
   #timer: NodeJS.Timeout | undefined;
   #reported: readonly ReportItem[] = [];
+  #reportedAt = Number.NEGATIVE_INFINITY;
   #events = 0;
   /** These frames, in base64, lead to the site's state. Only a rollback needs more than the last. */
   #assignments: string[] = [];
@@ -147,9 +149,9 @@ export class SimulatedSite extends FakeSite {
     this.#connection.link = null;
   }
 
-  override hello(): Promise<void> {
+  override hello(over: Partial<Hello> = {}): Promise<void> {
     const { report = 0, event = 0 } = this.acks.at(-1) ?? {};
-    return super.hello({ agent: VERSION, report, event });
+    return super.hello({ agent: VERSION, report, event, ...over });
   }
 
   override async say(kind: TopicKind, body: object): Promise<void> {
@@ -170,9 +172,10 @@ export class SimulatedSite extends FakeSite {
       )
       .map((event) => ({ ...event, at, number: (this.#events += 1) }));
     this.#reported = items;
+    this.#reportedAt = this.#options.clock.now();
     if (events.length > 0) await this.event(...events);
     const now = this.#options.clock.now();
-    const isWhole = this.#knowsHub || !this.isOfLastRelease;
+    const isWhole = this.#knowsHub || !this.#options.isOfLastRelease;
     const sent = this.countsCrashes && isWhole ? items.map((item) => withNoCrashes(item, now)) : items;
     await super.say(kind, { ...body, items: sent, facts: this.#facts() });
   }
@@ -180,7 +183,7 @@ export class SimulatedSite extends FakeSite {
   #answer(ask: Ask): Answer | null {
     if (ask.what === "announce") {
       this.#knowsHub = true;
-      if (this.isOfLastRelease) void this.report();
+      if (this.#options.isOfLastRelease) void this.report();
       return null;
     }
     return {
@@ -193,9 +196,15 @@ export class SimulatedSite extends FakeSite {
 
   async #greet(): Promise<void> {
     this.#knowsHub = false;
+    const { clock, isOfLastRelease } = this.#options;
+    const isDirect = !isOfLastRelease && this.#connection.link?.isDirect === true;
     await this.say("presence", { online: true, boot: this.boot });
-    const greeted = this.hello();
-    this.#step();
+    const dueInMs = this.#reportedAt + this.#everyMs() - clock.now();
+    const isSettled = !this.applies && !this.verifies && this.acks.at(-1)?.report === this.number;
+    const isUnchanged = isDirect && isSettled && dueInMs > 0;
+    const greeted = this.hello(isUnchanged ? { unchangedAt: formatTimestamp(clock.now()) } : {});
+    if (isUnchanged) this.#stepAfter(dueInMs);
+    else this.#step();
     await greeted;
   }
 
@@ -205,6 +214,7 @@ export class SimulatedSite extends FakeSite {
     if (isAssignment && Buffer.from(frame).toString("base64") === this.#assignments.at(-1)) return;
     if (isAssignment && !this.isInstant) [this.applies, this.verifies] = [true, true];
     this.hear(topic, frame);
+    if (topic.endsWith("/down/ack") && this.acks.at(-1)?.full === true) void this.report();
     if (!isAssignment) return;
     this.#assignments = [...(this.sick.size > 0 ? this.#assignments : []), Buffer.from(frame).toString("base64")];
     this.#step();
@@ -215,9 +225,16 @@ export class SimulatedSite extends FakeSite {
     clearTimeout(this.#timer);
     if (this.#connection.link === null) return;
     void this.report();
+    this.#stepAfter(this.applies ? this.#options.applyMs : this.verifies ? VERIFY_MS : this.#everyMs());
+  }
+
+  #everyMs(): number {
     const asked = this.set?.items.flatMap(({ reportEvery }) => (reportEvery ? durationMs(reportEvery) : [])) ?? [];
-    const everyMs = Math.min(this.#options.reportEveryMs, ...asked);
-    const delay = this.applies ? this.#options.applyMs : this.verifies ? VERIFY_MS : everyMs;
+    return Math.min(this.#options.reportEveryMs, ...asked);
+  }
+
+  #stepAfter(delay: number): void {
+    clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       if (this.applies) this.applies = false;
       else this.verifies = false;
