@@ -117,6 +117,7 @@ async function writeWithEarlierReplicas(
  * has dropped. That comes before the apply, so that the Pods are replaced only once.
  */
 async function readLive(step: ApplyStep, { kube, journal }: ApplyDeps): Promise<KubeObject | null> {
+  if (step.isKnownAbsent) return null;
   const { lastApplied, caBundles, overlooked } = step;
   const needsLive = step.readFirst === true || step.restart?.is === "config" || mayAdoptForeignFields(step);
   if (!needsLive && (lastApplied ?? caBundles ?? overlooked?.digests ?? step.restoresReplicas) === undefined)

@@ -12,6 +12,7 @@ import { KubeError } from "../kube/kube.ts";
 import { type ApplyPlan, LEFT_TO_HELM, type Step } from "../plan/apply-plan.ts";
 import type { Origin } from "../plan/object-history.ts";
 import type { AgentStore, InventoryRow, JobUpdate } from "../store/store.ts";
+import { withAbsentObjects } from "./absent-objects.ts";
 import { type ApplyResult, applyObject, isHealing } from "./apply-object.ts";
 import { safePropagation } from "./claim-guard.ts";
 import { areAllAccepted, describeDifferences, type FieldDifference, findDifferences } from "./differences.ts";
@@ -83,7 +84,8 @@ export async function executePlan(plan: ApplyPlan, deps: ExecutorDeps, isOutOfTi
   const failures: Failure[] = [];
   for (const stage of new Set(plan.steps.map((step) => step.stage))) {
     if (isOutOfTime()) break;
-    const queue = plan.steps.filter((step) => step.stage === stage);
+    const steps = plan.steps.filter((step) => step.stage === stage);
+    const queue = await withAbsentObjects(steps, deps.kube);
     const results: StageResults = { applied: [], untracked: [], jobs: [], completed: [] };
     const worker = async () => {
       for (let step = queue.shift(); step !== undefined && !isOutOfTime(); step = queue.shift()) {
@@ -152,7 +154,7 @@ async function executeStep(
   const { kube, live, journal } = deps;
   switch (step.do) {
     case "apply": {
-      const origin = step.readsOrigin ? await prepareTakeover(step.object, deps) : null;
+      const origin = step.readsOrigin ? await prepareTakeover(step, deps) : null;
       if (origin !== null) deps.recordOrigin(step.ref, origin);
       const result = await applyObject(step, { ...deps, allow }).catch((error: unknown) =>
         keepIfUnchanged(error, step, previous.get(formatRef(step.ref)), deps),

@@ -21,15 +21,20 @@ export interface TakeoverDeps extends Pick<ApplyDeps, "kube" | "journal"> {
 
 /**
  * Finds out what the cluster has in the place of an object that the bundle is about to apply for
- * the first time. Returns null if a bundle has applied the object that is there. Otherwise the
- * keys that only the site has are protected first.
+ * the first time. Returns null if a rollback needs to know nothing, because the place is empty, or
+ * a bundle has applied the object. Otherwise the keys that only the site has are protected first.
  */
-export async function prepareTakeover(desired: KubeObject, deps: TakeoverDeps): Promise<Origin | null> {
+export async function prepareTakeover(
+  step: Extract<Step, { do: "apply" }>,
+  deps: TakeoverDeps,
+): Promise<Origin | null> {
   const { kube, boxKey } = deps;
-  const live = await kube.get(refOf(desired));
+  const desired = step.object;
+  const live = step.isKnownAbsent ? null : await kube.get(step.ref);
   if (live === null || live.metadata["deletionTimestamp"] !== undefined) {
+    if (!installsRelease(desired)) return null;
     // A new HelmChart can adopt a release that somebody has installed by hand.
-    const isNew = installsRelease(desired) && (await claimsOfRelease(releaseOf(desired), kube))?.length === 0;
+    const isNew = (await claimsOfRelease(releaseOf(desired), kube))?.length === 0;
     return { is: isNew ? "new-release" : "new" };
   }
   if (BUNDLE_LABEL in objectAt(live.metadata, "labels") && !isPartOfK3s(live)) return null;

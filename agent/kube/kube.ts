@@ -31,7 +31,7 @@ export interface Kube {
    * such kind any more. Throws unless a ready server has answered for each version of the group.
    */
   servedVersion(kind: KindRef): Promise<string | null>;
-  list(kind: KindRef, options: Selection): Promise<{ objects: KubeObject[]; resourceVersion: string }>;
+  list(kind: KindRef, options: ListOptions): Promise<{ objects: KubeObject[]; resourceVersion: string }>;
   /**
    * Watches from `resourceVersion`. Without that option, it first reports all objects, and then
    * `synced`. Resolves when the server ends the watch or `signal` aborts. Throws `expired` if the
@@ -102,6 +102,11 @@ export interface Selection {
   namespace?: string;
   labels?: string;
   name?: string;
+}
+
+export interface ListOptions extends Selection {
+  /** The objects then have only their `metadata`, if the server can leave the rest out. */
+  onlyMetadata?: boolean;
 }
 
 export interface ApplyOptions {

@@ -31,6 +31,8 @@ export interface ApiRequest {
   method: "GET" | "POST" | "PATCH" | "DELETE";
   /** The path and the query, already escaped. */
   path: string;
+  /** The default is plain JSON. */
+  accept?: string;
   contentType?: string;
   body?: string;
 }
@@ -166,7 +168,7 @@ export class Transport {
 
   /** Creates the request without sending it. */
   private async request(
-    { method, path, body, contentType }: ApiRequest,
+    { method, path, body, contentType, accept = "application/json" }: ApiRequest,
     agent: HttpAgent | false,
     signal?: AbortSignal,
   ): Promise<ClientRequest> {
@@ -185,7 +187,7 @@ export class Transport {
       maxHeaderSize: MAX_HEADER_BYTES,
       headers: {
         ...headers,
-        accept: "application/json",
+        accept,
         "user-agent": "skerry-agent",
         ...(body !== undefined && { "content-type": contentType, "content-length": Buffer.byteLength(body) }),
       },

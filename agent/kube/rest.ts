@@ -15,6 +15,7 @@ import type {
   ApplyOptions,
   KindRef,
   Kube,
+  ListOptions,
   LogOptions,
   Ownership,
   Right,
@@ -34,6 +35,7 @@ import { LineSplitter, parseWatchEvent } from "./rest-watch.ts";
  * the server.
  */
 const PAGE_SIZE = 100;
+const METADATA_LIST = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 /** An object has up to 1.5 MiB, and JSON may escape each byte as six. */
 const MAX_EVENT_BYTES = 16 * 1024 * 1024;
 /** The server ends a watch after this time. Its default is 30 to 60 minutes. */
@@ -149,7 +151,7 @@ export class RestKube implements Kube, Rights, Servers {
     return this.paths.servedVersion(kind);
   }
 
-  async list(kind: KindRef, options: Selection): Promise<{ objects: KubeObject[]; resourceVersion: string }> {
+  async list(kind: KindRef, options: ListOptions): Promise<{ objects: KubeObject[]; resourceVersion: string }> {
     const objects: KubeObject[] = [];
     let resourceVersion = "";
     for await (const page of this.pages(kind, options)) {
@@ -225,14 +227,15 @@ export class RestKube implements Kube, Rights, Servers {
    */
   private async *pages(
     kind: KindRef,
-    of: Selection,
+    of: ListOptions,
   ): AsyncGenerator<{ objects: KubeObject[]; resourceVersion: string }> {
     const path = await this.paths.collection(kind, of.namespace);
     const query = selection(of);
     query.set("limit", String(PAGE_SIZE));
+    const form = of.onlyMetadata ? { accept: METADATA_LIST } : {};
     let first: string | undefined;
     for (;;) {
-      const answer = await this.request({ method: "GET", path: `${path}?${query}` }, kind);
+      const answer = await this.request({ method: "GET", path: `${path}?${query}`, ...form }, kind);
       const page = parseJsonObject(answer.body);
       const metadata = asJsonObject(page?.["metadata"]);
       if (metadata === undefined) throw invalidAnswer("no list in the answer to a list", about(kind));

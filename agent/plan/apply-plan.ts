@@ -102,6 +102,8 @@ export type Step =
       readonly keepsForeignData?: true;
       /** The site first notes what is in the object's place, because a rollback must know that. */
       readonly readsOrigin?: true;
+      /** A list has just shown that the object does not exist, so it need not be read. */
+      readonly isKnownAbsent?: true;
       /** What the object has lost since then is removed, even if other managers own it too. */
       readonly lastApplied?: LastApplied;
       /** Changes of these fields are not drift. */

@@ -207,3 +207,16 @@ describe("a pruned autoscaler", () => {
     expect([await site.get(autoscaler), await site.get(till)]).toMatchObject([null, { spec: { replicas: 1 } }]);
   });
 });
+
+it("reads only those of many new objects that exist already, and keeps their keys", async () => {
+  const site = await executor();
+  const objects = Array.from({ length: 30 }, (_, index) => configMap(`map-${index}`, { v: "1" }));
+  const existing = configMap("map-7", { own: "of the shop" });
+  await site.edit(existing);
+  const get = vi.spyOn(site.kube, "get");
+  await site.execute(...objects.map((each) => apply(each, { because: "absent", readsOrigin: true })));
+
+  expect(get.mock.calls.map(([ref]) => ref.name)).toEqual(["map-7"]);
+  expect((await site.get(existing))?.["data"]).toEqual({ own: "of the shop", v: "1" });
+  expect(site.rows()).toHaveLength(30);
+});

@@ -10,13 +10,18 @@ export function watching(ground: Ground): void {
 
   test("a list selects by label and namespace, and has a resource version", async () => {
     const { kube, namespace } = ground;
-    await kube.apply(labelled("listed-a", "listed"), OURS);
+    await kube.apply(labelled("listed-a", "listed", { some: "data" }), OURS);
     await kube.apply(labelled("listed-b", "listed"), OURS);
     await kube.apply(labelled("listed-c", "other"), OURS);
     const { objects, resourceVersion } = await kube.list(CONFIG_MAP, { namespace, labels: "app=listed" });
     expect(objects.map((object) => object.metadata.name).toSorted()).toEqual(["listed-a", "listed-b"]);
     expect(objects.every(({ apiVersion, kind }) => apiVersion === "v1" && kind === "ConfigMap")).toBe(true);
     expect(resourceVersion).toMatch(/^\d+$/);
+    const brief = await kube.list(CONFIG_MAP, { namespace, labels: "app=listed", onlyMetadata: true });
+    expect(brief.objects.map(({ metadata, data }) => [metadata.name, data]).toSorted()).toEqual([
+      ["listed-a", undefined],
+      ["listed-b", undefined],
+    ]);
     const named = await kube.list(CONFIG_MAP, { namespace, name: objects[0]?.metadata.name ?? "" });
     expect(named.objects.map((object) => object.metadata.name)).toEqual([objects[0]?.metadata.name]);
     const everywhere = await kube.list(CONFIG_MAP, { labels: "app in (listed, other), app!=other" });

@@ -120,8 +120,6 @@ async function startTakeover(sites: 1 | 2, liveTag = "1") {
   await expect(fleet.run("skerry import ../gitops")).rejects.toThrow(blockOf("start/import.md", "Values that need"));
   const output = await fleet.run("skerry import ../gitops --public DOMAIN");
   expect(output).toBe(blockOf("start/import.md", "Imported:"));
-  // The test does not wait for the night.
-  await sh(`sed -i 's/^waves: auto/waves: []/' ${fleet.clone}/rollouts/pos.yaml`);
   for (const line of output.match(/(?<=^ {2})skerry .*/gm) ?? []) await fleet.run(line);
   const owned = () => atEachSite("kubectl get deployments,secrets -n shop -l skerry.dev/bundle=pos -o name");
   return { run: fleet.run, config: fleet.config, atEachSite, before, running, owned };
