@@ -26,7 +26,8 @@ test("the answers on the page are those of a hub, in a terminal of 100 columns",
   expect(EXAMPLES).toEqual(answers);
 });
 
-test.each(["operate/safe-release.md", "operate/rollout.md"])("the rollout file in %s is valid", (page) => {
+test.each(["sites: { role", "sites: {}"])("the rollout file with `%s` in the guide is valid", (sites) => {
   const file = "rollouts/pos.yaml";
-  expect(openRolloutFile(Buffer.from(blockOf(page, `# ${file}`)), file).spec.bundle).toBe("pos");
+  const text = blockOf("operate/rollout.md", `# ${file}\nkind: Rollout/v1\nbundle: pos\nversion: 1.4.2\n${sites}`);
+  expect(openRolloutFile(Buffer.from(text), file).spec.bundle).toBe("pos");
 });

@@ -70,6 +70,7 @@ examples:
       clusterScoped: [ClusterIssuer.cert-manager.io]
       checks: [{ cel: "object.kind != 'Pod'", message: no bare pods }]
   - title: A chart of a repository, with a kustomization from Git
+    isInGuide: true
     text: |
       kind: BundleSource/v1
       name: till
@@ -80,6 +81,7 @@ examples:
         kustomize: { git: "https://git.example.com/shops/till.git", semver: "1.x", path: deploy/store }
       scope: [{ sites: {} }]
   - title: Several charts
+    isInGuide: true
     text: |
       kind: BundleSource/v1
       name: pos
@@ -93,6 +95,7 @@ examples:
       scope: [{ sites: {} }]
       overlays: [{ sites: { size: large }, values: large.yaml, releaseName: till }]
   - title: A Helm chart
+    isInGuide: true
     text: |
       kind: BundleSource/v1
       name: monitoring
@@ -120,6 +123,7 @@ examples:
       rollouts: [pos-staging, pos]
       imageMirror: { platforms: [linux/amd64, linux/arm64], hub: true }
   - title: A version that removes the bundle
+    isInGuide: true
     text: |
       kind: BundleSource/v1
       name: pos

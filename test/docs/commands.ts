@@ -1,13 +1,10 @@
 import type { Command, Option } from "commander";
-import { EXAMPLES } from "../../cli/help/examples.ts";
 import { emptyProgram, leafCommands } from "../cli/program-tree.ts";
 import { markdown, table } from "./reference.ts";
 
 export const COMMANDS_TITLE = "Commands of skerry";
 
-const INTRO = `Each command has \`--help\`. \`skerry completion\` prints a script for your shell, which completes
-commands and names. Commands that ask the hub use the address in \`--hub\` or \`SKERRY_HUB\`, or else
-the address in the root of the fleet repository. If that repository is not the current folder, name
+const INTRO = `Each command has \`--help\`, with examples. If the fleet repository is not the current folder, name
 it with \`--repo\`.
 
 Every command with \`-o\` takes the same four formats. \`wide\` is the usual output with no text cut
@@ -64,13 +61,10 @@ function commandParts(path: string, command: Command): string[] {
   });
   const usage = [...words, ...commonWords(command)];
   const description = command.description();
-  // An example without arguments would only repeat the heading.
-  const examples = (EXAMPLES[path] ?? []).filter((example) => example !== `skerry ${path}`);
   return [
     ...(name === undefined ? [] : [`### ${group} ${name}`]),
     ...(usage.length === 0 ? [] : [`\`skerry ${path} ${usage.join(" ")}\``]),
     wrapped(escaped(`${description.slice(0, 1).toUpperCase()}${description.slice(1)}.`)),
-    examples.length === 0 ? "" : `\`\`\`sh\n${examples.join("\n")}\n\`\`\``,
     ownOptionLines(path, command).join("\n"),
   ];
 }

@@ -36,6 +36,7 @@ examples:
       assignmentsExpire: 30d
       log: info
   - title: A hub with an identity provider and alerts
+    isInGuide: true
     text: |
       fleet: shops
       dataDir: /var/lib/skerry-hub
@@ -74,6 +75,7 @@ examples:
           from: skerry@example.com
           to: [operations@example.com]
   - title: A hub with PostgreSQL, which reads the repository over SSH
+    isInGuide: true
     text: |
       fleet: shops
       dataDir: /var/lib/skerry-hub
@@ -104,6 +106,7 @@ examples:
       mqtt: { port: 1883 }
       http: { port: 8080 }
   - title: Sites connect to an MQTT cluster
+    isInGuide: true
     text: |
       fleet: shops
       dataDir: /var/lib/skerry-hub

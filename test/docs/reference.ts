@@ -11,8 +11,8 @@ const texts = z.record(z.string(), z.string());
 const pageTexts = z.strictObject({
   title: z.string(),
   intro: z.string(),
-  /** Whole files. Together, they must show each key. */
-  examples: z.array(z.strictObject({ title: z.string(), text: z.string() })),
+  /** Whole files, which together have each key. The page leaves out those that a guide shows. */
+  examples: z.array(z.strictObject({ title: z.string(), text: z.string(), isInGuide: z.optional(z.boolean()) })),
   /** By key. */
   keys: texts,
   /** Defaults in words, of keys without a default in the schema or the program. */
@@ -98,7 +98,7 @@ export function signedKeysOf(page: Page): Key[] {
 
 export function pageOf(page: Page): string {
   const { title, intro, examples, sections = {}, signed = {} } = textsOf(page);
-  const [first, ...more] = examples.map(exampleParts);
+  const [first, ...more] = examples.filter(({ isInGuide }) => !isInGuide).map(exampleParts);
   const signedRows = signedKeysOf(page).map(({ path, type }) => [`\`${path}\``, type, signed[path] ?? ""]);
   return markdown([
     `# ${title}`,
@@ -149,7 +149,7 @@ export function markdown(parts: readonly string[]): string {
 
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]) => `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
-  return [line(head), line(head.map(() => "---")), ...rows.map(line)].join("\n");
+  return [line(head), `|${"---|".repeat(head.length)}`, ...rows.map(line)].join("\n");
 }
 
 /**

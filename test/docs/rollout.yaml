@@ -35,6 +35,7 @@ examples:
       windows: [{ cron: "0 2 * * *", for: 3h, zone: site }]
       after: [{ rollout: pos-staging, soak: 1d }]
   - title: An emergency
+    isInGuide: true
     text: |
       kind: Rollout/v1
       bundle: pos

@@ -3,10 +3,10 @@ import { expect, test } from "vitest";
 import { ALL_DRILLS, TABLE_HEAD, tableRow } from "./table.ts";
 
 const read = (page: string): string => readFileSync(new URL(`../../${page}`, import.meta.url), "utf8");
-const [, rest = ""] = read("docs/operate/safeguards.md").split(`${TABLE_HEAD}\n`);
+const [, rest = ""] = read("test/drills/README.md").split(`${TABLE_HEAD}\n`);
 const rows = rest.slice(0, rest.indexOf("\n\n")).split("\n");
 
-test("the guide has the table that the drills must print", () => {
+test("the README of the drills has the table that the drills must print", () => {
   expect(rows).toEqual(ALL_DRILLS.map(({ name, expected }) => tableRow(name, expected)));
 });
 

@@ -55,7 +55,7 @@ function greetings({ sites }: Stage): Promise<string[]> {
 }
 
 test("an urgent fix passes a freeze with two approvals, and reaches a site that was offline", async () => {
-  const page = "operate/urgent-fix.md";
+  const page = "operate/deploy.md";
   const stage = await runningFleet();
   const operator = await shellOf(stage, "operator", "admin");
   const [bob, eve] = [await shellOf(stage, "bob", "approver"), await shellOf(stage, "eve", "approver")];
@@ -66,7 +66,7 @@ test("an urgent fix passes a freeze with two approvals, and reaches a site that 
   const manifests = join(stage.fleet.dir, "bundles/pos/manifests/till.yaml");
   writeFileSync(manifests, readFileSync(manifests, "utf8").replaceAll('greeting: "', "$&fixed "));
   appendFileSync(join(stage.fleet.dir, "rollouts/pos.yaml"), blockOf(page, "lane"));
-  await operator(blockOf(page, "skerry release"));
+  await operator(blockOf(page, "skerry release pos\n"));
   await waitFor(async () => expect(lastRun(await stage.hub.view())?.version).toBe("1.0.1"));
 
   const approve = blockOf(page, "skerry rollout approve");

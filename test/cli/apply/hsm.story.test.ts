@@ -8,7 +8,7 @@ import { skipUnless } from "../../support/skip-unless.ts";
 import { ADA, releaseFleet } from "../release/release-fleet.ts";
 import { rolloutYaml } from "./team.ts";
 
-const PAGE = "operate/other-ci.md";
+const PAGE = "operate/pipeline.md";
 const MODULE = "/usr/lib/softhsm/libsofthsm2.so";
 const SKERRY = join(import.meta.dirname, "../../../dist/skerry.js");
 const WITH_HSM = skipUnless(existsSync(MODULE) && existsSync("/usr/bin/pkcs11-tool"), "install softhsm2 and opensc");

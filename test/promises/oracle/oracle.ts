@@ -1,5 +1,5 @@
 /**
- * The promises of docs/operate/rollout.md. Nothing in this folder imports anything from outside it.
+ * The promises of docs/reference/rollout-rules.md. This folder imports nothing from outside it.
  */
 import type { Step } from "./admission.ts";
 import { skipsFrom } from "./climbing.ts";
