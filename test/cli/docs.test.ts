@@ -5,9 +5,10 @@ import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { blockOf } from "../support/page-blocks.ts";
 import { dailyFleet } from "./daily-fleet.ts";
 
-const PAGE = ["daily-work.md", "pause.md"]
-  .map((name) => readFileSync(join(import.meta.dirname, "../../docs/operate", name), "utf8"))
-  .join("");
+const pageOf = (name: string): string => readFileSync(join(import.meta.dirname, "../../docs/operate", name), "utf8");
+const REVERT = pageOf("revert.md");
+/** The sections that are about the hub alone. `skerry revert` also needs a repository. */
+const PAGE = pageOf("daily-work.md") + REVERT.slice(REVERT.indexOf("## Stop everything"));
 /** Each begins with its command. */
 const EXAMPLES = [...PAGE.matchAll(/^```console\n\$ skerry (.*)\n([\s\S]*?)^```$/gm)].map(
   ([, command = "", answer = ""]) => ({ command, answer }),
