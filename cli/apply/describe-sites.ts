@@ -22,6 +22,8 @@ import {
   variablesOf,
 } from "./site-objects.ts";
 
+const compareNames = new Intl.Collator("en", { numeric: true }).compare;
+
 /** Holds one changed field of an object, or one remark on it, with the sites that have it. */
 interface Part extends ObjectDiff {
   ids: readonly string[];
@@ -35,15 +37,14 @@ export function diffAtSites(moves: readonly SiteMove[]): Differ {
       group.after.fault === undefined ? "groups" : "refusing",
     );
     const files = diffObjects(...objectsToCompare(before, after, published));
+    const { patchFiles = [], objectFiles = [] } = Object.groupBy(files, ({ name }) =>
+      name.startsWith("patch ") ? "patchFiles" : "objectFiles",
+    );
     // The objects show what a patch does, unless it does nothing at these sites.
-    const isExplained = ({ name, sign }: ObjectDiff): boolean =>
-      groups.some((group) =>
-        group[sign === "-" ? "before" : "after"].overlays.some(
-          ({ patch, target }) =>
-            `patch ${patch}` === name && [...group.diffs, ...files].some((diff) => diff.name.endsWith(target)),
-        ),
-      );
-    const idle = files.filter((diff) => diff.name.startsWith("patch ") && !isExplained(diff));
+    const patchesWithEffect = (side: "before" | "after"): Set<string> =>
+      new Set(groups.flatMap((group) => patchesOf(group[side], [...group.diffs, ...objectFiles])));
+    const [oldPatches, newPatches] = [patchesWithEffect("before"), patchesWithEffect("after")];
+    const idle = patchFiles.filter(({ name, sign }) => !(sign === "-" ? oldPatches : newPatches).has(name));
     const objects = objectLines(groups, moves, notes);
     const unreached = [
       ...refusing.map((group) => ({ group, what: "this version", why: `of the error ${group.after.fault}` })),
@@ -70,6 +71,19 @@ export function describeSites(moves: readonly SiteMove[]): ChangeLine[] {
   return objectLines(renderSites(moves), []);
 }
 
+/** The differences of one object begin with that of the most sites. */
+function compareParts(a: Part, b: Part): number {
+  if (a.name !== b.name) return a.name < b.name ? -1 : 1;
+  return b.ids.length - a.ids.length || compareNames(a.ids[0] ?? "", b.ids[0] ?? "");
+}
+
+/** Names the patches whose objects are among the `diffs`. */
+function patchesOf({ overlays }: SiteGroup["after"], diffs: readonly ObjectDiff[]): string[] {
+  return overlays.flatMap(({ patch, target }) =>
+    diffs.some(({ name }) => name.endsWith(target)) ? `patch ${patch}` : [],
+  );
+}
+
 /** A difference that `all` sites have needs no names. */
 function objectLines(
   groups: readonly SiteGroup[],
@@ -94,7 +108,7 @@ function objectLines(
   }));
   const blocks = groupsOf(distinct, ({ name, sign, ids }) => [name, sign, ids]);
   return blocks
-    .toSorted(([a], [b]) => (a.name === b.name ? b.ids.length - a.ids.length : a.name < b.name ? -1 : 1))
+    .toSorted(([a], [b]) => compareParts(a, b))
     .flatMap((same) => {
       const [{ name, sign, ids }] = same;
       const { text, log } = namesOf(ids, all);

@@ -3,18 +3,18 @@
  * values form a group, which is rendered once, and only in the objects that can differ.
  */
 
-import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
 import type { VariableValues } from "../../shared/contract/documents/schema-types.ts";
 import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { formatRef, type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { objectsByName } from "../../shared/mirror/compare-versions.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import { overlayApplier } from "../../shared/render/overlays.ts";
+import { type Overlay, overlayApplier } from "../../shared/render/overlays.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import { substitute } from "../../shared/render/substitute.ts";
 import type { Value } from "../../shared/render/variable-values.ts";
 import { type BundleVersion, diffObjects, type ObjectDiff, staysInRemoval } from "../inspect/diff-bundles.ts";
+import { overlaySelection } from "./selected-overlays.ts";
 
 /** Holds all that decides which objects a site has of a bundle. */
 export interface Given {
@@ -60,13 +60,7 @@ const REFERENCE = /(?<!\$)\$\{(?!begin |end )(\w+)[^}]*\}/g;
 /** Returns the largest group first. */
 export function renderSites(moves: readonly SiteMove[]): SiteGroup[] {
   const versions = [...new Set(moves.flatMap(({ before, after }) => [before.version, after.version]))];
-  const selectors = versions.map((each) => [
-    ...new Map(each?.manifest.overlays?.map(({ sites }) => [JSON.stringify(sites), sites])).values(),
-  ]);
-  const keyOf = ({ version, record, values }: Given): unknown[] => {
-    const index = versions.indexOf(version);
-    return [index, values, selectors[index]?.map((sites) => +matchesLabels(sites, record?.labels ?? {})).join("")];
-  };
+  const keyOf = (given: Given): unknown[] => [versions.indexOf(given.version), given.values, overlaysOf(given)];
   const counts = new Map<string, number>();
   const isShown = (name: string): boolean => {
     if (!counts.has(name)) counts.set(name, new Set(moves.map(({ after }) => valueOf(after, name))).size);
@@ -85,7 +79,7 @@ function withValues(same: SiteGroup["sites"], isShown: (name: string) => boolean
   const names = [...new Set([...before.objects.keys(), ...after.objects.keys()])].filter((name) => {
     const [from, to] = [before, after].map(({ objects }) => textOf(objects.get(name)));
     if (version !== null && staysInRemoval(name, version)) return false;
-    return from !== to || variablesIn(to ?? "").some((each) => changing.has(each));
+    return from !== to || (changing.size > 0 && variablesIn(to ?? "").some((each) => changing.has(each)));
   });
   const compare = (sites: SiteGroup["sites"], variables: readonly string[]): SiteGroup => {
     const render = ({ objects }: Patched, given: Given): Objects => {
@@ -118,21 +112,28 @@ const parsed = new WeakMap<BundleVersion, ParsedVersion>();
 interface ParsedVersion {
   byName: ReadonlyMap<string, KubeObject>;
   apply: ReturnType<typeof overlayApplier>;
+  select: ReturnType<typeof overlaySelection>;
 }
 
 function parseVersion(version: BundleVersion): ParsedVersion {
   const named = [...objectsByName(version, [])].filter(([name]) => name !== "bundle.json");
   const byName = new Map(named.map(([name, object]) => [name.replace(/^patch /, ""), object as KubeObject]));
   const files = Array.from(byName, ([path, object]) => ({ path, object }));
-  return { byName, apply: overlayApplier(files, version.manifest.overlays ?? []) };
+  const { overlays = [] } = version.manifest;
+  return { byName, apply: overlayApplier(files, overlays), select: overlaySelection(overlays) };
 }
 
-function patched({ version, record }: Given): Patched {
+function overlaysOf({ version, record }: Given): Overlay[] {
+  if (version === null || record === null) return [];
+  return parsed.getOrInsertComputed(version, parseVersion).select(record.labels);
+}
+
+function patched(given: Given): Patched {
+  const { version } = given;
   if (version === null) return { overlays: [], objects: new Map() };
   const { byName, apply } = parsed.getOrInsertComputed(version, parseVersion);
-  const all = version.manifest.overlays ?? [];
-  const selected = all.filter(({ sites }) => record !== null && matchesLabels(sites, record.labels));
-  const objectsWith = (some: typeof all): Objects => new Map(apply(some).map(({ path, object }) => [path, object]));
+  const selected = overlaysOf(given);
+  const objectsWith = (some: Overlay[]): Objects => new Map(apply(some).map(({ path, object }) => [path, object]));
   try {
     const objects = objectsWith(selected);
     const targetOf = (patch: string): string => formatRef(refOf(byName.get(patch) as KubeObject));

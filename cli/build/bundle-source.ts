@@ -250,7 +250,14 @@ type Policy = Pick<
   | "phases"
 >;
 
+/** A release reads the same file in many steps, and it may list an overlay for each site. */
+const sources = new Map<string, BundleSource>();
+
 export function readBundleSource(text: string, file: string): BundleSource {
+  return sources.getOrInsertComputed(`${file}\n${text}`, () => parseBundleSource(text, file));
+}
+
+function parseBundleSource(text: string, file: string): BundleSource {
   const { value, written, where } = readYamlWithLines(text, file, bundleSource);
   const { requires, variables, checks, minAgent, remove, hold, recreate, phases, drift, logs, repair } = value;
   const actions = Object.entries(value.actions ?? {}).map(([name, declared]) => ({

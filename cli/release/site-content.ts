@@ -26,6 +26,27 @@ export function contentPairs(first: BundleVersion, second: BundleVersion): [Cont
   return [...selectors].map((selector) => [one.contentFor(selector), other.contentFor(selector)]);
 }
 
+export interface ObjectChange {
+  former: KubeObject;
+  object: KubeObject;
+  old: Content;
+  next: Content;
+}
+
+/** Pairs the objects that both versions have. Overlays that leave an object alone share one pair. */
+export function objectChanges(before: BundleVersion, after: BundleVersion): ObjectChange[] {
+  const seen = new Map<KubeObject, Set<KubeObject>>();
+  return contentPairs(before, after).flatMap(([old, next]) =>
+    [...next.objects].flatMap(([name, object]) => {
+      const former = old.objects.get(name);
+      const formers = seen.getOrInsertComputed(object, () => new Set());
+      if (former === undefined || formers.has(former)) return [];
+      formers.add(former);
+      return { former, object, old, next };
+    }),
+  );
+}
+
 /** Returns the objects that all sites get, by `identityOf`. */
 export function objectsByIdentity(version: BundleVersion | null): ReadonlyMap<string, KubeObject> {
   const objects = version === null ? [] : [...contentOf(version, {}).objects.values()];

@@ -43,8 +43,9 @@ export function forecastLosses(before: Objects, after: Objects): ManifestLoss[] 
   const [oldServices, newServices] = [services(before), services(after)];
   return after.flatMap((object) => {
     const former = formers.get(identityOf(refOf(object)));
+    const needs = gone.size === 0 ? [] : needsOf(object);
     const found = [
-      ...needsOf(object).flatMap((what): Found[] => (gone.has(what) ? [{ kind: "needed", what }] : [])),
+      ...needs.flatMap((what): Found[] => (gone.has(what) ? [{ kind: "needed", what }] : [])),
       ...(former === undefined
         ? []
         : [
@@ -101,8 +102,9 @@ export function needsOf(object: KubeObject): string[] {
 
 /** Other workloads turn unhealthy without a node, so a guess about the nodes is not worth it. */
 function lostNodes(former: KubeObject, object: KubeObject): Found[] {
+  if (object.kind !== "DaemonSet") return [];
   const [[old], [next]] = [podTemplatesOf(former), podTemplatesOf(object)];
-  if (object.kind !== "DaemonSet" || !old?.isComplete || next === undefined) return [];
+  if (!old?.isComplete || next === undefined) return [];
   const node = { ...USUAL_NODE, ...objectAt(old.spec, "nodeSelector") };
   return selectsNode(old.spec, node) && !selectsNode(next.spec, node) ? [{ kind: "nodes", what: "" }] : [];
 }
@@ -125,8 +127,7 @@ export function hasLabels(labels: JsonObject, selector: JsonObject): boolean {
 }
 
 function lostClaims(former: KubeObject, object: KubeObject): Found[] {
-  const kept = mountedClaims(object);
-  return mountedClaims(former).flatMap((what) => (kept.includes(what) ? [] : { kind: "claim", what }));
+  return mountedClaims(former).flatMap((what) => (mountedClaims(object).includes(what) ? [] : { kind: "claim", what }));
 }
 
 export function mountedClaims(workload: KubeObject): string[] {

@@ -10,7 +10,7 @@ import {
 } from "../../../shared/kubernetes/kube-object.ts";
 import { mayRecreate } from "../../../shared/render/recreate.ts";
 import type { BundleVersion } from "../../inspect/diff-bundles.ts";
-import { contentPairs } from "../site-content.ts";
+import { objectChanges } from "../site-content.ts";
 
 const WITH_SELECTOR: ReadonlySet<string> = new Set([
   "Deployment.apps",
@@ -40,17 +40,14 @@ export function immutableChanges(
 }
 
 function findChanges(before: BundleVersion, after: BundleVersion): ImmutableChange[] {
-  return contentPairs(before, after).flatMap(([old, next]) =>
-    [...next.objects].flatMap(([name, workload]) => {
-      const former = old.objects.get(name);
-      if (former === undefined || !WITH_SELECTOR.has(groupKindOf(workload))) return [];
-      const [oldSpec, nextSpec] = [objectAt(former, "spec"), objectAt(workload, "spec")];
-      const isRecreated = mayRecreate(after.manifest.recreate, refOf(workload));
-      return Object.entries(IMMUTABLE_FIELDS)
-        .filter(([, read]) => old.textOf(read(oldSpec)) !== next.textOf(read(nextSpec)))
-        .map(([field]) => ({ field, workload, isRecreated }));
-    }),
-  );
+  return objectChanges(before, after).flatMap(({ former, object: workload, old, next }) => {
+    if (!WITH_SELECTOR.has(groupKindOf(workload))) return [];
+    const [oldSpec, nextSpec] = [objectAt(former, "spec"), objectAt(workload, "spec")];
+    const isRecreated = mayRecreate(after.manifest.recreate, refOf(workload));
+    return Object.entries(IMMUTABLE_FIELDS)
+      .filter(([, read]) => old.textOf(read(oldSpec)) !== next.textOf(read(nextSpec)))
+      .map(([field]) => ({ field, workload, isRecreated }));
+  });
 }
 
 /** Each function reads one field of a spec, with the default of the API server. */

@@ -1,5 +1,5 @@
 import { keepMarkOf } from "../../../shared/kubernetes/keep-marks.ts";
-import { formatRef, identityOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { identityOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
 import { forecastLosses, lostOffers, type ManifestLoss } from "../../../shared/render/losses.ts";
 import type { Harm } from "../../build/harms.ts";
@@ -29,7 +29,9 @@ export async function checkLosses(
     // The overlay of these sites cannot be applied alone.
     if (next.objects.size === 0 && after.manifest.remove !== true) return [];
     const had = [...old.objects.values()];
-    const staying = had.filter((object) => !next.objects.has(formatRef(refOf(object))) && isLeftInPlace(object));
+    const staying = [...old.objects].flatMap(([name, object]) =>
+      !next.objects.has(name) && isLeftInPlace(object) ? [object] : [],
+    );
     return { had, has: [...next.objects.values(), ...staying] };
   });
   // Most versions lose nothing, and so need not read the other bundles.

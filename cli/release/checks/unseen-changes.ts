@@ -16,12 +16,11 @@ const RUN_AGAIN: ReadonlySet<string> = new Set(["Job", "CronJob"]);
 /** Finds the Pods that no site can restart, and whose configuration `after` has changed. */
 export function unseenChanges(before: BundleVersion, after: BundleVersion): Harm[] {
   return contentPairs(before, after).flatMap(([old, next]) =>
-    [...next.objects.values()].flatMap((workload) => harmsOf(workload, old, next)),
+    [...next.objects].flatMap(([name, workload]) => harmsOf(name, workload, old, next)),
   );
 }
 
-function harmsOf(workload: KubeObject, old: Content, next: Content): Harm[] {
-  const name = formatRef(refOf(workload));
+function harmsOf(name: string, workload: KubeObject, old: Content, next: Content): Harm[] {
   const former = old.objects.get(name);
   const annotation = restartAnnotationOf(workload);
   if (former === undefined || annotation === "false" || RUN_AGAIN.has(workload.kind)) return [];
