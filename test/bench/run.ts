@@ -40,6 +40,7 @@ import { SHOP_HELP, shop } from "./shop.ts";
 import { startup } from "./startup.ts";
 import { storeBench } from "./store.ts";
 import { takeover } from "./takeover.ts";
+import { tenTimes } from "./ten-times/bench.ts";
 import { testSuite } from "./test-suite.ts";
 import { TRANSPORTS_HELP, transports } from "./transports.ts";
 import { verify } from "./verify.ts";
@@ -62,6 +63,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   plan: planBench,
   "plan-growth": planGrowth,
   "plan-waves": planWaves,
+  "ten-times": tenTimes,
   takeover,
   "rollout-step": rolloutStep,
   "wire-update": wireUpdate,

@@ -18,7 +18,7 @@ export interface Desk {
   skerry(command: string, expected: RegExp, env?: Record<string, string>): Promise<number>;
 }
 
-export async function openDesk(fleet: RunningFleet): Promise<Desk> {
+export async function openDesk(fleet: RunningFleet, login: Record<string, string> = {}): Promise<Desk> {
   const { dir, hub } = fleet;
   const clone = await fleet.clone();
   return {
@@ -33,7 +33,7 @@ export async function openDesk(fleet: RunningFleet): Promise<Desk> {
         writeFileSync(rollout, stringify({ ...parse(readFileSync(rollout, "utf8")), ...settings }));
     },
     skerry: async (command, expected, more) => {
-      const env = { ...process.env, XDG_CONFIG_HOME: join(dir, "config"), SKERRY_HUB: hub.url, ...more };
+      const env = { ...process.env, XDG_CONFIG_HOME: join(dir, "config"), SKERRY_HUB: hub.url, ...login, ...more };
       const args = [process.execPath, join(hub.programs, "skerry.js"), ...command.split(" ")];
       const { ms, output } = await runTimed(args, { cwd: clone, env });
       if (!expected.test(output)) throw new Error(`skerry ${command} printed: ${output}`);

@@ -87,8 +87,13 @@ export async function atRest({ hub }: RunningFleet): Promise<void> {
   await waitUntil(rests, "the hub is at rest", SLOWLY);
 }
 
-export async function get({ hub }: RunningFleet, path: string, signal: AbortSignal | null = null): Promise<Response> {
-  const response = await fetch(hub.url + path, { signal, headers: { connection: "close" } });
+export async function get(
+  { hub }: RunningFleet,
+  path: string,
+  { signal, token }: { signal?: AbortSignal; token?: string } = {},
+): Promise<Response> {
+  const headers = { connection: "close", ...(token !== undefined && { authorization: `Bearer ${token}` }) };
+  const response = await fetch(hub.url + path, { signal: signal ?? null, headers });
   if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
   return response;
 }

@@ -112,7 +112,7 @@ async function statusCost(fleet: RunningFleet, desk: Desk): Promise<Sample> {
 async function watchRollout(fleet: RunningFleet, desk: Desk): Promise<Sample> {
   const pages = new AbortController();
   for (const [stream] of pagesOf(fleet).slice(0, 3)) {
-    const { body } = await get(fleet, stream, pages.signal);
+    const { body } = await get(fleet, stream, { signal: pages.signal });
     void body?.pipeTo(new WritableStream()).catch(() => {});
   }
   const before = fleet.sites[1]?.version(BUNDLE);

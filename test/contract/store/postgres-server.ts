@@ -39,6 +39,10 @@ export class PostgresServer {
     return server;
   }
 
+  get pid(): number {
+    return this.#process?.pid ?? 0;
+  }
+
   /** Starts the server again after `kill` or `end`. */
   async begin(more: readonly string[] = []): Promise<void> {
     const settings = [`port=${this.port}`, "listen_addresses=127.0.0.1", `unix_socket_directories=${this.#folder}`];

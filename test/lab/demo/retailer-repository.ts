@@ -45,7 +45,7 @@ import { commitFiles, type Files } from "../git/repository.ts";
 import { storeAt } from "./shops.ts";
 import { WITH_LOGS } from "./simulated-logs.ts";
 
-/** Each site has four values and two secret values for this bundle. */
+/** Each site has four values and its secret values for this bundle. */
 const WITH_VALUES = "point-of-sale";
 const SECRETS = ["DATABASE_PASSWORD", "TERMINAL_KEY"];
 const READER = ageIdentityFrom(Buffer.alloc(32, 11));
@@ -61,13 +61,14 @@ export interface Release {
 export class RetailerRepository {
   readonly #bare: string;
   readonly #root: RootDocument;
-  readonly #values = secretValues();
+  readonly #values: ValuesFile;
   readonly #main: Record<string, Files[string]>;
   readonly #recordBranches = new Map<string, Files>();
   readonly #versions = new Map<string, PublishedVersion[]>();
 
   /** Publishes the root in the empty repository `bare`. */
-  constructor(bare: string, root: RootDocument) {
+  constructor(bare: string, root: RootDocument, secrets: readonly string[] = SECRETS) {
+    this.#values = secretValues(secrets);
     this.#bare = bare;
     this.#root = root;
     const trust = signedFiles("root/1.json", signedRoot(root));
@@ -98,7 +99,8 @@ export class RetailerRepository {
 
   /** Builds and publishes these versions, and commits their rollout files. */
   async release(subject: string, releases: readonly Release[], now: number): Promise<void> {
-    Object.assign(this.#main, ...releases.map(sourcesOf));
+    const secrets = this.#values.entries.map(({ name }) => name);
+    Object.assign(this.#main, ...releases.map((release) => sourcesOf(release, secrets)));
     commitFiles(this.#bare, "main", this.#main, subject);
     const commit = execFileSync("git", ["-C", this.#bare, "rev-parse", "main"], { encoding: "utf8" }).trim();
     await inGitSession(async () => {
@@ -148,17 +150,17 @@ export function writeOperatorKeys(configHome: string): void {
   writeFileSync(join(folder, "secrets.age"), formatAgeIdentity(READER), { mode: 0o600 });
 }
 
-function secretValues(): ValuesFile {
+function secretValues(secrets: readonly string[]): ValuesFile {
   const readers = { operator: READER.recipient };
   const common = { kind: "random", bundle: WITH_VALUES, selector: {}, setAt: CREATED, encrypted: "" } as const;
-  const entries = SECRETS.map((name) =>
+  const entries = secrets.map((name) =>
     encryptEntry({ ...common, id: sha256Hex(name).slice(0, 16), name }, { seed: sha256Hex(name) }, readers),
   );
   return { fleet: FLEET, number: 1, readers, entries };
 }
 
 /** A bundle has three workloads, each with a ConfigMap and a Service. */
-function sourcesOf({ bundle: name, version, rollouts }: Release): Files {
+function sourcesOf({ bundle: name, version, rollouts }: Release, secrets: readonly string[]): Files {
   const hasValues = name === WITH_VALUES;
   const variables = {
     REGION: { label: "region", default: "none" },
@@ -176,7 +178,7 @@ function sourcesOf({ bundle: name, version, rollouts }: Release): Files {
     apiVersion: "v1",
     kind: "Secret",
     metadata: { name, namespace: "shop" },
-    stringData: Object.fromEntries(SECRETS.map((variable) => [variable, `\${${variable}}`])),
+    stringData: Object.fromEntries(secrets.map((variable) => [variable, `\${${variable}}`])),
   };
   const source = {
     kind: "BundleSource/v1",
@@ -192,7 +194,7 @@ function sourcesOf({ bundle: name, version, rollouts }: Release): Files {
       rollouts: Object.keys(rollouts),
       restartOnChange: true,
       variables,
-      ...(hasValues && { secretVariables: SECRETS }),
+      ...(hasValues && { secretVariables: secrets }),
       ...(name === WITH_LOGS && { logs: { sites: {} } }),
     }),
     [`bundles/${name}/manifests/app.yaml`]: workloadOf(name, version, settings),
@@ -202,7 +204,7 @@ function sourcesOf({ bundle: name, version, rollouts }: Release): Files {
   };
 }
 
-/** The image has a digest, so no command asks its registry. */
+/** The image has a digest, so commands work although its registry does not exist. */
 function workloadOf(name: string, version: string, settings: string): string {
   return `apiVersion: v1
 kind: ConfigMap

@@ -57,7 +57,12 @@ export interface SimulatedFleet extends RunningFleet {
   release(subject: string, releases: readonly Release[]): Promise<void>;
 }
 
-export async function simulatedFleet(count: number, undo: Undo, programs: string = DIST): Promise<SimulatedFleet> {
+export async function simulatedFleet(
+  count: number,
+  undo: Undo,
+  programs: string = DIST,
+  secrets?: readonly string[],
+): Promise<SimulatedFleet> {
   const dir = temporaryFolder(undo);
   mkdirSync(join(dir, "served"));
   const { key, cert } = selfSigned([HUB_NAME, "127.0.0.1"], Date.now() - 365 * DAY_MS);
@@ -65,7 +70,8 @@ export async function simulatedFleet(count: number, undo: Undo, programs: string
   writeFileSync(join(dir, "hub.crt"), cert);
   writeFileSync(join(dir, "assign"), formatEd25519(keys.assign, "assign"), { mode: 0o600 });
   const fleet = await fleetIn(dir, count, programs, undo);
-  const repository = new RetailerRepository(createRepository(join(dir, "served"), "fleet.git"), fleet.root.document);
+  const bare = createRepository(join(dir, "served"), "fleet.git");
+  const repository = new RetailerRepository(bare, fleet.root.document, secrets);
   return {
     ...fleet,
     open: async (sites) => {
