@@ -116,7 +116,7 @@ async function planBundle(
   ownership: OwnershipByBundle,
 ): Promise<PlannedBundle> {
   const isRemoved = running?.manifest.remove === true && state?.running.digest === state?.committed?.digest;
-  const up = isUpgrade(state, store.versionMarks().get(bundle) ?? null, revision, isRemoved);
+  const up = isUpgrade(state, store.marksOf(bundle), revision, isRemoved);
   const isUpdate = state === null || !isSameRevision(state.running, revision);
   const jobs = isUpdate ? jobRecordsAtStart(state, revision, up) : { up: state.up ?? false, jobs: state.jobs ?? [] };
   const next = isUpdate ? { ...startUpdate(state, bundle, { state: revision, run: "look", up }, ""), ...jobs } : state;

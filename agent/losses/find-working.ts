@@ -92,8 +92,9 @@ function claimsInUse(pods: readonly KubeObject[], update: Update): PossibleLoss[
 export async function deletedNeeds(update: Update, cluster: LiveCluster): Promise<PossibleLoss[]> {
   const [before, after] = [objectsBefore(update), objectsAfter(update)];
   const gone = lostOffers(before, after);
+  if (gone.size === 0) return [];
   const readers = new Map(after.map((object) => [formatRef(refOf(object)), object]));
-  const givers = gone.size === 0 ? [] : before.filter((object) => offersOf(object).some((offer) => gone.has(offer)));
+  const givers = before.filter((object) => offersOf(object).some((offer) => gone.has(offer)));
   for (const giver of givers)
     for (const pod of (await cluster.list("Pod", refOf(giver).namespace)) ?? [])
       if (!readers.has(workloadOf(pod)) && !isJob(workloadOf(pod))) readers.set(workloadOf(pod), pod);

@@ -114,8 +114,9 @@ export function findOwnershipConflict(next: RenderedBundle, ownership: Ownership
   const { all, movesTo } = objectsOf(next);
   let temporary: OwnershipConflict | null = null;
   for (const [owner, other] of ownership) {
+    if (other.runs === null || all.isDisjointFrom(other.runs.all)) continue;
     for (const identity of all) {
-      if (other.runs?.all.has(identity) !== true) continue;
+      if (!other.runs.all.has(identity)) continue;
       const receivers = [movesTo.get(identity), namedReceiver(other, identity)];
       if (receivers.some((each) => each === bundle || each === owner) && canMoveBetween(bundle, owner)) continue;
       const [name] = next.objects.flatMap(({ ref }) => (identityOf(ref) === identity ? formatRef(ref) : []));
@@ -128,5 +129,7 @@ export function findOwnershipConflict(next: RenderedBundle, ownership: Ownership
 }
 
 export function without<T>(bundle: string, all: ReadonlyMap<string, T>): ReadonlyMap<string, T> {
-  return new Map([...all].filter(([other]) => other !== bundle));
+  const others = new Map(all);
+  others.delete(bundle);
+  return others;
 }

@@ -293,7 +293,7 @@ export class BundleReconciler {
       desired,
       bundleState,
       isRemoved: this.resolver.isRemoved(bundleState, trust),
-      versionMarks: this.deps.store.versionMarks().get(this.bundle) ?? null,
+      versionMarks: this.deps.store.marksOf(this.bundle),
       record: trust.record,
       ...(desired !== null && { images: this.images.stateOf(desired, trust) }),
       unplacedPods: this.unplacedPods(bundleState, desired, trust),
@@ -314,7 +314,7 @@ export class BundleReconciler {
     if (state !== null && state.state !== "failed" && isSameRevision(state.running, desired)) return null;
     const running = state?.committed ? this.resolver.rendered(state.running, trust) : null;
     const next = this.resolver.rendered(desired, trust);
-    const runsAllJobs = isUpgrade(state, store.versionMarks().get(this.bundle) ?? null, desired.onDisk);
+    const runsAllJobs = isUpgrade(state, store.marksOf(this.bundle), desired.onDisk);
     return next && unplacedPods({ running, next, runsAllJobs, nodes, live: live.view() });
   }
 
@@ -329,7 +329,7 @@ export class BundleReconciler {
     if (decision.do === "start") {
       const checks = this.resolver.content(next.running, trust)?.manifest.health.checks;
       next = this.hubContact.begin(state, next, checks);
-      if (canUndo(this.bundle, state, store.versionMarks().has(this.bundle))) next = { ...next, canUndo: true };
+      if (canUndo(this.bundle, state, store.marksOf(this.bundle) !== null)) next = { ...next, canUndo: true };
     }
     const { digest, version } = next.running;
     if (event !== null) {
@@ -361,7 +361,7 @@ export class BundleReconciler {
   ): BundleReportInput {
     return {
       bundleState,
-      marks: this.deps.store.versionMarks().get(this.bundle) ?? null,
+      marks: this.deps.store.marksOf(this.bundle),
       flags: evaluation?.flags ?? [],
       summary: evaluation?.summary ?? { total: 0, healthy: 0, verdict: CONTENT_MISSING },
       drifted: evaluation?.plan.drifted.length ?? 0,

@@ -260,7 +260,7 @@ export class BundleResolver {
     const pair: VersionOrder = [epoch, seq];
     const site = {
       states: store.bundleStates(),
-      highest: store.versionMarks().get(bundle)?.pair,
+      highest: store.marksOf(bundle)?.pair,
       record: trust.record,
     };
     const isFirst = isFirstInstallation({ bundle, pair, createdAt }, site);

@@ -273,7 +273,7 @@ export class ReconcileLoop {
   private withoutEvaluation(bundleState: BundleState, waitingOn: string | null): BundleReportInput {
     return {
       bundleState,
-      marks: this.deps.store.versionMarks().get(bundleState.bundle) ?? null,
+      marks: this.deps.store.marksOf(bundleState.bundle),
       flags: [],
       summary: { total: 0, healthy: 0, verdict: CONTENT_MISSING },
       drifted: 0,

@@ -117,7 +117,7 @@ export class Preparer {
     const { store, clock, live } = this.deps;
     const { trust, ownership } = context;
     const bundleState = store.bundleState(bundle);
-    const versionMarks = store.versionMarks().get(bundle) ?? null;
+    const versionMarks = store.marksOf(bundle);
     const content = renderedContent(resolver.content(desired, trust));
     const refs = content?.rendered.objects.map(({ ref }) => ref) ?? [];
     const basis = dryRunInputsHash(refs, store.inventory(bundle), live.view());

@@ -22,7 +22,7 @@ export function verifyVersion(
   bundle: string,
   document: SignedDocument,
 ): VerifiedManifest {
-  const marks = store.versionMarks().get(bundle) ?? null;
+  const marks = store.marksOf(bundle);
   const known = versionsOnDisk(store, bundle);
   return verifyForSite(document, bundle, root, { record, marks, known, ...clock });
 }

@@ -119,13 +119,13 @@ function bundleStatus(
       code,
       ...(words !== undefined && { words }),
     })),
-    marks: store.versionMarks().get(bundle) ?? null,
+    marks: store.marksOf(bundle),
   };
 }
 
 /** A version that the site has committed and left was reverted, so the site does not lack it. */
 function newerVersion({ bundle, running, failed = [] }: BundleState, store: AgentStore): string | undefined {
-  const highest = store.versionMarks().get(bundle)?.pair ?? running.pair;
+  const highest = store.marksOf(bundle)?.pair ?? running.pair;
   return store
     .versions()
     .filter((each) => each.bundle === bundle && !failed.some(({ digest }) => digest === each.digest))

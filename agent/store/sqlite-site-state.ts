@@ -85,7 +85,11 @@ export function siteStateStore(database: Database) {
       write("store.savePreparation", PREPARATION, preparation.bundle, stringifySorted(preparation)),
     deletePreparation: (bundle) => write("store.deletePreparation", "DELETE FROM prepared WHERE bundle = ?", bundle),
     versionMarks: () =>
-      new Map(all<MarksRow>("SELECT * FROM marks ORDER BY bundle").map((row) => [row.bundle, marksOf(row)])),
+      new Map(all<MarksRow>("SELECT * FROM marks ORDER BY bundle").map((row) => [row.bundle, marksIn(row)])),
+    marksOf: (bundle) => {
+      const row = get<MarksRow>("SELECT * FROM marks WHERE bundle = ?", bundle);
+      return row === undefined ? null : marksIn(row);
+    },
     raiseVersionMarks: (bundle, { pair, floor }) => {
       transaction("store.raiseVersionMarks", () => {
         run(INSERT_MARKS, bundle, ...pair, ...floor);
@@ -128,7 +132,7 @@ export function siteStateStore(database: Database) {
   } satisfies Partial<AgentStore>;
 }
 
-function marksOf(row: MarksRow): VersionMarks {
+function marksIn(row: MarksRow): VersionMarks {
   return { pair: [row.epoch, row.seq], floor: [row.floor_epoch, row.floor_seq] };
 }
 

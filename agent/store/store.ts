@@ -78,6 +78,7 @@ export interface AgentStore {
   deletePreparation(bundle: string): void;
   /** Returns the version marks by bundle. They are never deleted. */
   versionMarks(): ReadonlyMap<string, VersionMarks>;
+  marksOf(bundle: string): VersionMarks | null;
   /** Raises `pair` and `floor` separately, and never lowers either. */
   raiseVersionMarks(bundle: string, marks: VersionMarks): void;
   /** Returns a time that has certainly passed, in ms since 1970, or 0 if none is known. */

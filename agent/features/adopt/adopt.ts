@@ -119,7 +119,7 @@ function keep(
 function siteBundle(bundle: string, { store, trust }: AdoptDeps): SiteBundle {
   return {
     state: store.bundleState(bundle),
-    marks: store.versionMarks().get(bundle) ?? null,
+    marks: store.marksOf(bundle),
     lastAdoption: store.adoptions().get(bundle),
     known: store.versions().filter((version) => version.bundle === bundle),
     hasRecord: (number) => store.recordByNumber(number) !== null,

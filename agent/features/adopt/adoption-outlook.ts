@@ -18,7 +18,7 @@ export function adoptionOutlook(
   const desired = resolve(adopted);
   if (desired === null) return { change: "objects", block: { reason: "not-on-disk" } };
   const bundleState = store.bundleState(bundle);
-  const versionMarks = store.versionMarks().get(bundle) ?? null;
+  const versionMarks = store.marksOf(bundle);
   const hasFailed = bundleState?.state === "failed" || bundleState?.state === "stuck";
   const running = bundleState?.running;
   if (running !== undefined && !hasFailed && isSameRevision(running, desired)) return { change: "none", block: null };
