@@ -62,14 +62,14 @@ export class Operator {
     return this.#releases;
   }
 
-  async release(): Promise<void> {
+  async release(options = ""): Promise<void> {
     if (this.#releases === 0) {
       this.write("bundles/pos/bundle.yaml", BUNDLE);
       this.write("rollouts/pos.yaml", ROLLOUT);
     }
     this.#releases += 1;
     this.write("bundles/pos/pos.yaml", manifestsOf(this.#releases));
-    await this.run("git add bundles rollouts; git commit -m 'Change the till'; skerry release pos");
+    await this.run(`git add bundles rollouts; git commit -m 'Change the till'; skerry release pos ${options}`);
   }
 
   /** Publishes a root that lists this address before all others. */

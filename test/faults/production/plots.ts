@@ -66,7 +66,8 @@ export function loses(command: string, fault: (scene: Scene, decide: () => Promi
     await operator.run(`skerry rollout ${isRevert ? "revert" : "pause"} pos --reason "release ${next} is still bad"`);
     await operator.run(`skerry fleet resume --reason "the loss is repaired"`);
     await sites.stayAt(isRevert ? last : next, last, last);
-    if (isRevert) await operator.release();
+    // Each release renames a Service, so the next one deletes the same Service as the reverted one.
+    if (isRevert) await operator.release(`--accept reverted:1.0.${next - 1}`);
     else await operator.run(`skerry rollout resume pos --reason "release ${next} is good"`);
     await finishRollout(scene);
   };
