@@ -10,7 +10,7 @@ import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { inOrderOfAfter } from "../../shared/repository/order-of-rollouts.ts";
 import { type BundleSource, readBundleSource } from "../build/bundle-source.ts";
 import { ErrorList } from "../build/error-list.ts";
-import { rolloutsToRelease } from "../checkout/rollout-files.ts";
+import { rolloutFinder, rolloutsToRelease } from "../checkout/rollout-files.ts";
 import { findBlobs } from "../git/repository.ts";
 import { readText } from "../sign/signed-files.ts";
 import { attempt, type Comparison, type OpenRollout, type SourceFolder } from "./comparison.ts";
@@ -42,6 +42,7 @@ function requireName(name: string, where: string, pattern: string): void {
 export async function readFolders(comparison: Reader, files: readonly OpenRollout[]): Promise<SourceFolder[]> {
   const { checkout } = comparison.signing;
   const folders: SourceFolder[] = [];
+  const findRollouts = rolloutFinder(checkout);
   for (const name of await listFolder(join(checkout.repository.folder, "bundles"))) {
     const path = `bundles/${name}`;
     const source = await attempt(comparison, [path], () => readSource(comparison, name));
@@ -51,7 +52,7 @@ export async function readFolders(comparison: Reader, files: readonly OpenRollou
       path,
       ...[...own.map((each) => each.name), ...(source.rollouts ?? [])].map((each) => `rollouts/${each}.yaml`),
     ];
-    const found = await attempt(comparison, paths, () => rolloutsToRelease(checkout, source));
+    const found = await attempt(comparison, paths, () => rolloutsToRelease(checkout, source, findRollouts));
     folders.push({
       path,
       source,

@@ -37,14 +37,46 @@ export interface RolloutOfBundle {
  * Returns all rollout files in the work tree that name the bundle. Throws if one of them is
  * invalid.
  */
-export async function rolloutsOf({ repository, main }: Checkout, bundle: string): Promise<RolloutOfBundle[]> {
+export function rolloutsOf(checkout: Checkout, bundle: string): Promise<RolloutOfBundle[]> {
+  return rolloutFinder(checkout)(bundle);
+}
+
+export type RolloutFinder = (bundle: string) => Promise<RolloutOfBundle[]>;
+
+/** Works like `rolloutsOf`, but reads the files only once, for callers that ask for many bundles. */
+export function rolloutFinder(checkout: Checkout): RolloutFinder {
+  let texts: Promise<RolloutText[]> | undefined;
+  return async (bundle) => {
+    texts ??= readRolloutTexts(checkout.repository.folder);
+    return rolloutsAmong(await texts, checkout, bundle);
+  };
+}
+
+interface RolloutText {
+  entry: string;
+  text: string;
+  /** This is the bundle that the file names, or null if the file is too broken to tell. */
+  named: string | null;
+}
+
+async function readRolloutTexts(folder: string): Promise<RolloutText[]> {
+  const texts: RolloutText[] = [];
+  for (const entry of (await listFolder(join(folder, "rollouts"))).filter((name) => name.endsWith(".yaml"))) {
+    const text = await readText(join(folder, "rollouts", entry));
+    texts.push({ entry, text, named: await remembered(["bundle of", text], async () => bundleIn(text)) });
+  }
+  return texts;
+}
+
+async function rolloutsAmong(
+  texts: readonly RolloutText[],
+  { repository, main }: Checkout,
+  bundle: string,
+): Promise<RolloutOfBundle[]> {
   const { folder } = repository;
   const rollouts: RolloutOfBundle[] = [];
-  for (const entry of (await listFolder(join(folder, "rollouts"))).filter((name) => name.endsWith(".yaml"))) {
+  for (const { entry, text, named } of texts) {
     const file = `rollouts/${entry}`;
-    const text = await readText(join(folder, file));
-    // Some commands ask for each bundle in turn.
-    const named = await remembered(["bundle of", text], async () => bundleIn(text));
     // If a broken file were left out, a release could write a new one for all sites.
     if (named === null ? !`${entry} ${text}`.split(/[^\w-]/).includes(bundle) : named !== bundle) continue;
     const { spec } = await remembered(["opened rollout", file, text], async () =>
@@ -63,7 +95,6 @@ export async function rolloutsOf({ repository, main }: Checkout, bundle: string)
   return rollouts;
 }
 
-/** Returns null if the file is too broken to tell. */
 function bundleIn(text: string): string | null {
   const named = parseDocument(text, { schema: "failsafe" }).get("bundle");
   return dnsLabel.safeParse(named).data ?? null;
@@ -85,8 +116,12 @@ function valueIn(text: string, key: string): string {
  * Returns the rollouts that get a new version. If a bundle has several rollout files, some may be
  * meant to stay behind, so bundle.yaml must name the ones to update.
  */
-export async function rolloutsToRelease(checkout: Checkout, source: BundleSource): Promise<RolloutOfBundle[]> {
-  const files = await rolloutsOf(checkout, source.name);
+export async function rolloutsToRelease(
+  checkout: Checkout,
+  source: BundleSource,
+  findRollouts: RolloutFinder = rolloutFinder(checkout),
+): Promise<RolloutOfBundle[]> {
+  const files = await findRollouts(source.name);
   if (source.rollouts !== undefined) {
     const unknown = source.rollouts.find((name) => !files.some((each) => each.name === name));
     if (unknown === undefined) return files.filter(({ name }) => source.rollouts?.includes(name));

@@ -11,7 +11,7 @@ import { readBundleSource } from "../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { splitImage } from "../build/images/image-name.ts";
 import { mainSizeWarnings } from "../checkout/main-size.ts";
-import { rolloutsOf } from "../checkout/rollout-files.ts";
+import { rolloutFinder } from "../checkout/rollout-files.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../checkout/signing-context.ts";
 import type { CliContext } from "../context.ts";
 import { allVersions, readHistory } from "../git/bundle-history.ts";
@@ -158,10 +158,11 @@ function checkArguments(
 /** The first release of a bundle is left to a person, because it can go to all sites. */
 async function releasedFolders({ context, checkout }: SigningContext, errors: ErrorList): Promise<string[]> {
   const { folder } = checkout.repository;
+  const findRollouts = rolloutFinder(checkout);
   const isReleased = async (name: string): Promise<boolean> => {
     const file = `bundles/${name}/bundle.yaml`;
     const text = await readTextOrEmpty(join(folder, file));
-    if (text !== "" && (await rolloutsOf(checkout, readBundleSource(text, file).name)).length > 0) return true;
+    if (text !== "" && (await findRollouts(readBundleSource(text, file).name)).length > 0) return true;
     context.printNotes("left out", [
       `bundles/${name} has no rollout file; run \`skerry release ${shellLine(name)}\` once`,
     ]);

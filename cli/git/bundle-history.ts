@@ -15,9 +15,12 @@ import { unpackDocument } from "../../shared/source/packed-document.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { readObjects, remembered } from "./git-session.ts";
+import type { StoredObject } from "./object-reader.ts";
 import { branchHead, findBlobs, type Repository, readFiles, readTree, treeEntries } from "./repository.ts";
 import { reservationFiles } from "./reserved-versions.ts";
 import { gitText } from "./run-git.ts";
+
+const COMMITS_PER_READ = 32;
 
 export interface PublishedVersion {
   commit: string;
@@ -69,14 +72,24 @@ export async function readHistory(repository: Repository, name: string): Promise
 }
 
 async function readHistoryAt(folder: string, name: string, head: string): Promise<BundleHistory> {
-  const commits = (await gitText(folder, ["rev-list", "--first-parent", head])).split("\n");
+  const commits = await firstParents(folder, head);
   const manifests = await findBlobs(
     folder,
-    commits.map((commit) => `${commit}:bundle.json`),
+    commits.map(({ oid }) => `${oid}:bundle.json`),
   );
-  const versions = manifests.map((body, index) => parsePublished(commits[index] ?? head, body, name));
-  const [first] = await readObjects(folder, commits.slice(-1));
-  return { head, versions, archived: parseArchived(first?.bytes.toString() ?? "") };
+  const versions = manifests.map((body, index) => parsePublished(commits[index]?.oid ?? head, body, name));
+  return { head, versions, archived: parseArchived(commits.at(-1)?.bytes.toString() ?? "") };
+}
+
+/** Returns `head` and its ancestors. `git rev-list` would cost a process for each bundle. */
+async function firstParents(folder: string, head: string): Promise<StoredObject[]> {
+  const commits: StoredObject[] = [];
+  for (;;) {
+    const names = Array.from({ length: COMMITS_PER_READ }, (_, index) => `${head}~${commits.length + index}`);
+    const found = (await readObjects(folder, names)).filter((commit) => commit !== null);
+    commits.push(...found);
+    if (found.length < names.length) return commits;
+  }
 }
 
 /**

@@ -20,7 +20,7 @@ export async function inGitSession<T>(command: () => Promise<T>): Promise<T> {
     return await sessions.run(session, command);
   } finally {
     session.hasEnded = true;
-    await Promise.all([...session.readers.values()].map((reader) => reader.close()));
+    await closeReaders(session);
   }
 }
 
@@ -51,6 +51,15 @@ export function remembered<T>(question: readonly string[], ask: () => Promise<T>
 /**
  * Call this when a shallow clone has been completed, because its commits then have more history.
  */
-export function forgetAnswers(): void {
-  sessions.getStore()?.answers.clear();
+export async function forgetAnswers(): Promise<void> {
+  const session = sessions.getStore();
+  if (session === undefined) return;
+  session.answers.clear();
+  await closeReaders(session);
+}
+
+async function closeReaders({ readers }: Session): Promise<void> {
+  const open = [...readers.values()];
+  readers.clear();
+  await Promise.all(open.map((reader) => reader.close()));
 }

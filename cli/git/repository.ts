@@ -264,7 +264,7 @@ export async function fetchOrigin({ folder, origin }: WorkTree): Promise<void> {
   const depth = isShallow ? ["--unshallow"] : [];
   const fetch = ["fetch", "--quiet", "--no-tags", "--prune", ...depth, "origin", refspec];
   await gitText(folder, fetch, { failure: "unreachable" });
-  if (isShallow) forgetAnswers();
+  if (isShallow) await forgetAnswers();
 }
 
 /**

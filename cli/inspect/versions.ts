@@ -2,8 +2,10 @@ import { join } from "node:path";
 import { BUNDLE_NAMESPACE, type BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import { delegationFor } from "../../shared/contract/documents/root.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { readStagedBundle } from "../build/staged-bundle.ts";
 import {
@@ -63,8 +65,14 @@ export async function listVersions(repository: Repository, name: string): Promis
  */
 export async function findVersion(repository: Repository, name: string, version: string): Promise<VersionContent> {
   const { folder } = repository;
-  const { versions } = await readHistory(repository, name);
+  const { versions, archived } = await readHistory(repository, name);
   const published = versions.find(({ manifest }) => manifest.version === version);
+  if (published === undefined && archived.some((each) => each.version === version)) {
+    throw new AppError("not-found", `${name}@${version} was published, but its content is no longer on the branch`, {
+      where: `bundles/${name}`,
+      fix: `use a newer version; \`skerry bundle ls ${shellLine(name)}\` lists them`,
+    });
+  }
   if (published === undefined) {
     const staged = await readStagedBundle(folder, name, version);
     return { state: "built", digest: sha256Hex(staged.document.body), ...staged };

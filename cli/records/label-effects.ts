@@ -13,7 +13,7 @@ import { isHigherVersion } from "../../shared/semver.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import type { Checkout } from "../checkout/checkout.ts";
-import { rolloutsOf } from "../checkout/rollout-files.ts";
+import { type RolloutFinder, rolloutFinder } from "../checkout/rollout-files.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { withoutUnreadable } from "../error-details.ts";
 import { listBundles, readHistory, versionOrder } from "../git/bundle-history.ts";
@@ -36,8 +36,9 @@ export async function labelEffects(
   { isDelivered = false } = {},
 ): Promise<string[]> {
   const lines: string[] = [];
+  const findRollouts = rolloutFinder(checkout);
   for (const bundle of await listBundles(checkout.repository)) {
-    const rollouts = await withoutUnreadable(context, bundle, () => deployedRollouts(checkout, bundle));
+    const rollouts = await withoutUnreadable(context, bundle, () => deployedRollouts(checkout, bundle, findRollouts));
     const effects = changes
       .filter(({ next }) => matchesAnyPattern(next.bundles, bundle))
       .flatMap((change) => effectsAt(change, rollouts, isDelivered).map((effect) => ({ change, effect })));
@@ -47,9 +48,9 @@ export async function labelEffects(
   return lines;
 }
 
-async function deployedRollouts(checkout: Checkout, bundle: string): Promise<Deployed[]> {
+async function deployedRollouts(checkout: Checkout, bundle: string, findRollouts: RolloutFinder): Promise<Deployed[]> {
   const { versions } = await readHistory(checkout.repository, bundle);
-  return (await rolloutsOf(checkout, bundle)).flatMap(({ name, sites, deployed }) => {
+  return (await findRollouts(bundle)).flatMap(({ name, sites, deployed }) => {
     const manifest = versions.find((each) => each.manifest.version === deployed)?.manifest;
     return manifest === undefined ? [] : [{ name, sites, manifest }];
   });

@@ -146,11 +146,12 @@ export class EngineState {
    * known yet.
    */
   snapshot(fleet: string, now: number): Snapshot {
+    const standings = new Map(this.standings.map((standing) => [standing.rollout, standing]));
     const runs = [...this.runs.values()].flatMap((run) => {
       const state = this.runStatuses.get(run.id);
       if (state === undefined) return [];
       const preview = previewOf(this.previewGroups.groupsFor(run.target), (site) => run.sites.has(site));
-      const standing = this.standings.find(({ rollout }) => rollout === run.rollout);
+      const standing = standings.get(run.rollout);
       const hasCrashes = entriesToAccept(run, this.crashes).length > 0;
       return [
         { run, ...state, ...availableVerbs(run, state.blockers, standing, hasCrashes), ...(preview && { preview }) },

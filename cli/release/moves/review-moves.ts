@@ -5,7 +5,7 @@ import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { warnOfSites } from "../../agents/old-agents.ts";
 import type { Harm } from "../../build/harms.ts";
-import { rolloutsOf, withoutPartialRemovals } from "../../checkout/rollout-files.ts";
+import { rolloutFinder, rolloutsOf, withoutPartialRemovals } from "../../checkout/rollout-files.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
 import { readSiteRecords } from "../../sign/write-site-records.ts";
 import type { ReleasePlan } from "../plan-release.ts";
@@ -98,9 +98,10 @@ async function findSharedSites(
   const records = others.length === 0 ? [] : await readSiteRecords(checkout.repository.folder);
   const own = records.filter((record) => gets(record, plan.name, plan.built.manifest.scope, plan.rollouts));
   const shared = new Map<string, Map<string, SiteRecord>>();
+  const findRollouts = rolloutFinder(checkout);
   for (const { name, next } of others) {
     // A broken rollout file of another bundle must not stop this release.
-    const rollouts = await rolloutsOf(checkout, name).catch(() => []);
+    const rollouts = await findRollouts(name).catch(() => []);
     const both = own.filter((record) => gets(record, name, next.scope, rollouts));
     shared.set(name, new Map(both.map((record) => [record.id, record])));
   }

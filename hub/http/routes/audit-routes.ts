@@ -43,9 +43,9 @@ const LIST = readRoute({
     const refusal = refuseOthersThanAuditors(context);
     if (refusal !== null) return refusal;
     const limit = Math.min(query.limit, ROWS_PER_READ);
+    const nameOf: NameOf = query.find === undefined ? () => "" : siteNames(context);
     const found: AuditRow[] = [];
-    for await (const rows of matchingRows(people.store, query, siteNames(context), limit))
-      if (found.push(...rows) >= limit) break;
+    for await (const rows of matchingRows(people.store, query, nameOf, limit)) if (found.push(...rows) >= limit) break;
     const last = found[limit - 1]?.number ?? 1;
     return { entries: found.slice(0, limit), next: last > 1 ? last : null };
   },

@@ -168,6 +168,9 @@ describe("bundle publish", () => {
     expect(log.trim().split("\n")).toEqual(["1.5.0", "1.4.2-100", "1.4.2-99", "1.4.2-98"]);
     expect(JSON.parse(shown("bundles/pos:bundle.json"))).toMatchObject({ seq: 101, floor: [1, 100] });
     expect(JSON.parse(shown("bundles/pos~3:bundle.json"))).toMatchObject({ seq: 98 });
+    expect((await fleet.skerry("bundle", "show", "pos@1.4.2-7")).err).toEqual([
+      expect.stringContaining("pos@1.4.2-7 was published, but its content is no longer on the branch"),
+    ]);
     await release("1.6.0", "floor: 1.4.2-7\n");
     expect((await publish("1.6.0")).err).toEqual([]);
     expect(JSON.parse(shown("bundles/pos:bundle.json"))).toMatchObject({ seq: 102, floor: [1, 7] });
