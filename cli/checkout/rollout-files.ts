@@ -43,7 +43,7 @@ export function rolloutsOf(checkout: Checkout, bundle: string): Promise<RolloutO
 
 export type RolloutFinder = (bundle: string) => Promise<RolloutOfBundle[]>;
 
-/** Works like `rolloutsOf`, but reads the files only once, for callers that ask for many bundles. */
+/** Works like `rolloutsOf`, but reads the files only once for all bundles. */
 export function rolloutFinder(checkout: Checkout): RolloutFinder {
   let texts: Promise<RolloutText[]> | undefined;
   return async (bundle) => {

@@ -33,7 +33,7 @@ export interface ObjectChange {
   next: Content;
 }
 
-/** Pairs the objects that both versions have. Overlays that leave an object alone share one pair. */
+/** Pairs the objects that both versions have. A pair that several overlays share comes once. */
 export function objectChanges(before: BundleVersion, after: BundleVersion): ObjectChange[] {
   const seen = new Map<KubeObject, Set<KubeObject>>();
   return contentPairs(before, after).flatMap(([old, next]) =>
