@@ -146,7 +146,8 @@ describe("commands of skerry-hub with PostgreSQL", NEEDS_POSTGRES, () => {
     expect(await content()).toEqual({ ...before, meta: restored, sessions: [] });
     writeFileSync(at("hub.yaml"), CONFIG);
     expect(existsSync(at("data/hub.db"))).toBe(false);
-    expect(await run("restore", at("copy.db"))).toContain("start the hub");
+    // Without an old database to compare with, a restore would revoke the join files.
+    expect(await run("restore", at("copy.db"), "--keep-tokens")).toContain("start the hub");
     expect(await content()).toEqual({ ...before, meta: restored, sessions: [] });
     expect(await run("restore", kept)).toContain("start the hub");
     expect((await content()).meta.term).toBe(10);
