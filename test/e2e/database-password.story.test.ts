@@ -8,8 +8,9 @@ import { blockOf } from "../support/page-blocks.ts";
 test("the probe of the manual gives a PostgreSQL with data its new password", NEEDS_POSTGRES, async () => {
   const server = await PostgresServer.start(["fsync=off"]);
   onTestFinished(() => server.remove());
-  const url = new URL(await server.ownedDatabase("till"));
-  await server.sql("ALTER ROLE till PASSWORD 'old'");
+  const url = new URL(await server.database("till"));
+  url.username = "postgres";
+  await server.sql("CREATE ROLE postgres LOGIN PASSWORD 'old'");
   const [settings] = await server.sql(
     "SELECT current_setting('hba_file') AS rules, current_setting('unix_socket_directories') AS sockets",
   );
@@ -22,11 +23,11 @@ test("the probe of the manual gives a PostgreSQL with data its new password", NE
     url.password = encodeURIComponent(password);
     return server.sql("SELECT 1", url.href).then(Boolean, () => false);
   };
-  const { startupProbe } = parse(blockOf("bundles/rotate-secrets.md", "startupProbe:"));
-  const [program, ...words] = startupProbe.exec.command as [string, ...string[]];
+  const { customStartupProbe } = parse(blockOf("start/application.md", "# bundles/till/postgres.yaml"));
+  const [program, ...words] = customStartupProbe.exec.command as [string, ...string[]];
   const where = { PATH: process.env["PATH"], PGHOST: String(settings?.["sockets"]), PGPORT: String(server.port) };
   const startWith = (password: string) =>
-    execFileSync(program, words, { env: { ...where, POSTGRES_USER: "till", POSTGRES_PASSWORD: password } });
+    execFileSync(program, words, { env: { ...where, POSTGRES_PASSWORD: password } });
 
   const rotated = 'it\'s a "new" $one\\';
   startWith(rotated);
