@@ -142,7 +142,8 @@ test("a takeover that is paused and reverted half way deletes and restarts nothi
   await expectHalfWay(/1 succeeded/);
   await run("skerry rollout pause pos --reason doubts");
   await expectHalfWay(/paused/i);
-  await run("skerry rollout revert pos --reason doubts");
+  // The site has no earlier version of the bundle to roll back to.
+  await expect(run("skerry rollout revert pos --reason doubts")).rejects.toThrow("The revert is incomplete");
   await expectHalfWay(/reverted/i);
 });
 
