@@ -86,7 +86,7 @@ test("an application with a volume moves to another bundle, back with a revert, 
   await fleet.skerry("rollout", "revert", "app-printer", "--reason", "a test");
   await untilOwnedBy("spooler", "app-pos");
   fleet.put("bundles/app-printer/manifests/more.yaml", configMap("more"));
-  await skerry("release", "app-printer");
+  await skerry("release", "app-printer", "--accept", "reverted:1.0.1");
   await untilOwnedBy("spooler", "app-printer");
 
   rmSync(join(fleet.folder, "bundles/app-pos/manifests/spooler.yaml"));
