@@ -401,7 +401,9 @@ export class HubClient {
 
   async #open(): Promise<Connection> {
     this.#candidates ??= this.#readCandidates();
-    const { server, login, pins } = await findHub(await this.#candidates, this.#closing.signal);
+    const candidates = await this.#candidates;
+    if (candidates.some((each) => needsSystemAuthorities(each, this.#context.env))) trustSystemAuthorities();
+    const { server, login, pins } = await findHub(candidates, this.#closing.signal);
     const http = new HttpClient({
       ...server,
       ...(login.kind !== "none" && { authorization: `Bearer ${login.secret}` }),
@@ -428,13 +430,15 @@ export class HubClient {
       const pinned = hubs.find((hub) => webAddressOf(hub) === new URL(url).origin);
       const pins = pinned?.ca ?? "";
       const login = await readCredentials(url, this.#options.tokenFile, this.#context, pinned && root?.chain[0]);
-      if (url.startsWith("https:") && (pins === "" || proxyFor(new URL(url), env)?.protocol === "https:"))
-        trustSystemAuthorities();
       const server = { url, ...(url.startsWith("https:") && { pins, proxy: env }), idleTimeoutMs: TIMEOUT_MS };
       candidates.push({ server, login, pins });
     }
     return candidates;
   }
+}
+
+function needsSystemAuthorities({ server: { url }, pins }: Candidate, env: NodeJS.ProcessEnv): boolean {
+  return url.startsWith("https:") && (pins === "" || proxyFor(new URL(url), env)?.protocol === "https:");
 }
 
 interface Answer {

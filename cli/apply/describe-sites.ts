@@ -3,6 +3,7 @@
 import { listFirst } from "../../shared/list-first.ts";
 import { objectsToCompare } from "../../shared/mirror/compare-versions.ts";
 import {
+  changedObjects,
   changesField,
   type Differ,
   diffBundles,
@@ -36,7 +37,7 @@ export function diffAtSites(moves: readonly SiteMove[]): Differ {
     const { groups = [], refusing = [] } = Object.groupBy(renderSites(moves), (group) =>
       group.after.fault === undefined ? "groups" : "refusing",
     );
-    const files = diffObjects(...objectsToCompare(before, after, published));
+    const files = changedObjects(...objectsToCompare(before, after, published));
     const { patchFiles = [], objectFiles = [] } = Object.groupBy(files, ({ name }) =>
       name.startsWith("patch ") ? "patchFiles" : "objectFiles",
     );
@@ -52,8 +53,8 @@ export function diffAtSites(moves: readonly SiteMove[]): Differ {
     ];
     return [
       ...objects,
-      ...files.filter(({ name }) => name === "bundle.json").flatMap((diff) => diffLines(diff)),
-      ...idle.flatMap((diff) => diffLines(diff, "changes none of these sites")),
+      ...files.filter(({ name }) => name === "bundle.json").flatMap(({ diff }) => diffLines(diff())),
+      ...idle.flatMap(({ diff }) => diffLines(diff(), "changes none of these sites")),
       ...groupsOf(unreached, ({ what, why }) => [what, why]).flatMap((same) => {
         const { text, log } = namesOf([...new Set(same.flatMap(({ group }) => idsOf(group)))].toSorted(), moves);
         return [...weighted("vital", [`${same[0].what} does not reach ${text}, because ${same[0].why}`]), ...log];
@@ -78,7 +79,7 @@ function compareParts(a: Part, b: Part): number {
 }
 
 /** Names the patches whose objects are among the `diffs`. */
-function patchesOf({ overlays }: SiteGroup["after"], diffs: readonly ObjectDiff[]): string[] {
+function patchesOf({ overlays }: SiteGroup["after"], diffs: readonly { name: string }[]): string[] {
   return overlays.flatMap(({ patch, target }) =>
     diffs.some(({ name }) => name.endsWith(target)) ? `patch ${patch}` : [],
   );

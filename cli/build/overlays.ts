@@ -1,7 +1,8 @@
+import { posix } from "node:path";
 import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import type { AppError } from "../../shared/errors.ts";
 import { withDetails } from "../error-details.ts";
-import { type BundleFolder, missingPath, readCommittedText } from "../git/repository.ts";
+import { type BundleFolder, filesBelow, missingPath, readTexts } from "../git/repository.ts";
 import type { BundleSource } from "./bundle-source.ts";
 import { formatYamlWarning, type ParsedManifests, readManifests } from "./content/manifests.ts";
 
@@ -18,14 +19,17 @@ export interface Overlays {
  * A document with a list `patch` is a JSON patch, and any other is a strategic merge patch.
  */
 export async function readOverlays(bundle: BundleFolder, source: BundleSource): Promise<Overlays> {
+  const texts = await readPatchTexts(bundle, source);
   const patchFiles = new Map<string, ParsedManifests>();
   const overlays: Overlays["overlays"] = [];
   const warnings: string[] = [];
   for (const { sites, file: patch, where } of source.overlays) {
-    const patches = patchFiles.get(patch) ?? (await readPatches(bundle, patch, where));
-    patchFiles.set(patch, patches);
+    const path = posix.join(bundle.path, patch);
+    const text = texts.get(path);
+    if (text === undefined) throw missingPath(path, where);
+    const patches = patchFiles.getOrInsertComputed(patch, () => parsePatches(patch, { path, text }));
     if (patches.files.length + patches.faults.length === 0) {
-      warnings.push(`${where}: ${bundle.path}/${patch} has no patch, only comments or nothing at all`);
+      warnings.push(`${where}: ${path} has no patch, only comments or nothing at all`);
     }
     for (const { path, object } of patches.files) {
       overlays.push({ sites, patch: path, type: Array.isArray(object["patch"]) ? "json" : "strategic" });
@@ -40,11 +44,16 @@ export async function readOverlays(bundle: BundleFolder, source: BundleSource): 
   };
 }
 
-async function readPatches(bundle: BundleFolder, patch: string, where: string): Promise<ParsedManifests> {
-  const path = `${bundle.path}/${patch}`;
-  const text = await readCommittedText(bundle, path);
-  if (text === null) throw missingPath(path, where);
-  const { files, faults, warnings } = readManifests([{ path, text }]);
+/** Git reads a whole folder for each path that it looks up, so each folder is listed only once. */
+async function readPatchTexts(bundle: BundleFolder, { overlays }: BundleSource): Promise<Map<string, string>> {
+  const paths = new Set(overlays.map(({ file }) => posix.join(bundle.path, file)));
+  const folders = new Set(Array.from(paths, (path) => posix.dirname(path)));
+  const files = (await filesBelow(bundle, [...folders])).filter(({ path }) => paths.has(path));
+  return new Map((await readTexts(bundle.folder, files)).map(({ path, text }) => [path, text]));
+}
+
+function parsePatches(patch: string, source: { path: string; text: string }): ParsedManifests {
+  const { files, faults, warnings } = readManifests([source]);
   return {
     files: files.map((file) => ({ ...file, path: `${patch}/${file.path}` })),
     faults: faults.map(explainPatchError),

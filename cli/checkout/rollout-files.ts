@@ -160,7 +160,9 @@ export async function withoutPartialRemovals(
   for (const rollout of rollouts) {
     const { name } = rollout;
     const text = await readTextOrEmpty(join(repository.folder, "bundles", name, "bundle.yaml"));
-    const isRemoval = valueIn(text, "remove") === "true" && valueIn(text, "rollouts").includes(name);
+    // Few files have the word, and the others need not be parsed.
+    const removes = /\bremove\b/.test(text) && valueIn(text, "remove") === "true";
+    const isRemoval = removes && valueIn(text, "rollouts").includes(name);
     if (!isRemoval || valueIn(text, "name") === name) kept.push(rollout);
   }
   return kept;

@@ -10,7 +10,7 @@ import {
 import type { NumberedVersion } from "../../shared/version-order.ts";
 import type { ChangeLine } from "./field-changes.ts";
 import { type FieldLines, objectLines } from "./object-lines.ts";
-import { formerNames, restartNotes, restartsItself, withNewNames } from "./object-pairs.ts";
+import { formerNames, restartNotes, withNewNames } from "./object-pairs.ts";
 
 export type BundleVersion = VersionContent;
 
@@ -66,18 +66,30 @@ export interface ObjectDiff {
   fields: readonly FieldLines[];
 }
 
+/** Names an object that differs. Its `diff` takes much longer than finding it. */
+export interface ChangedObject extends Pick<ObjectDiff, "name" | "sign"> {
+  diff(): ObjectDiff;
+}
+
 /** If `next` has only some of the new objects, `all` has the workloads that may restart. */
 export function diffObjects(old: Objects, next: Objects, all = next): ObjectDiff[] {
+  return changedObjects(old, next, all).map(({ diff }) => diff());
+}
+
+export function changedObjects(old: Objects, next: Objects, all = next): ChangedObject[] {
   const former = formerNames(old, next);
-  const workloads = [...all.values()].filter(restartsItself);
   const replaced = new Set(former.values());
   const names = [...new Set([...old.keys(), ...next.keys()])].filter((name) => !replaced.has(name));
-  return names.toSorted().flatMap((name): ObjectDiff[] => {
+  return names.toSorted().flatMap((name): ChangedObject[] => {
     const [from, to] = [old.get(former.get(name) ?? name), next.get(name)];
     if (from && to && equalJson(from, to)) return [];
-    const fields = to ? objectLines(from && withNewNames(from, former), to) : [];
-    const restarts = from && to ? restartNotes(from, to, workloads) : [];
-    return [{ name, sign: from && to ? "~" : to ? "+" : "-", restarts, fields }];
+    const sign = from && to ? "~" : to ? "+" : "-";
+    const diff = (): ObjectDiff => {
+      const fields = to ? objectLines(from && withNewNames(from, former), to) : [];
+      const restarts = from && to ? restartNotes(from, to, all) : [];
+      return { name, sign, restarts, fields };
+    };
+    return [{ name, sign, diff }];
   });
 }
 

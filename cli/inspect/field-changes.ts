@@ -5,7 +5,7 @@
 
 import { diffArrays } from "diff";
 import { stringify } from "yaml";
-import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import { equalJson, stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
 import { jsonPointer } from "../../shared/contract/documents/validate.ts";
 import type { Difference } from "../../shared/kubernetes/json-differences.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../shared/kubernetes/kube-object.ts";
@@ -55,9 +55,9 @@ const EDITS_MAX = 2_000;
 
 /** A path names the entry of a list by its key, as in `name=till`, or else by its index. */
 export function fieldChanges(before: unknown, after: unknown, path: readonly PropertyKey[] = []): FieldChange[] {
+  if (equalJson(before, after)) return [];
   if (Array.isArray(before) && Array.isArray(after)) return listChanges(before, after, path);
-  if (!isJsonObject(before) || !isJsonObject(after))
-    return before === after ? [] : [{ path, before, after } as FieldChange];
+  if (!isJsonObject(before) || !isJsonObject(after)) return [{ path, before, after } as FieldChange];
   return Object.keys({ ...before, ...after })
     .toSorted()
     .flatMap((key) => fieldChanges(ownValue(before, key), ownValue(after, key), [...path, key]));

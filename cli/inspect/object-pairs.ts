@@ -36,8 +36,8 @@ export function withNewNames(object: JsonObject, former: ReadonlyMap<string, str
   return JSON.parse(text) as JsonObject;
 }
 
-/** Says whose Pods restart for the change of an object. `workloads` are of the new version. */
-export function restartNotes(before: JsonObject, after: JsonObject, workloads: readonly JsonObject[]): string[] {
+/** Says whose Pods restart for the change of an object. `all` has the new version's objects. */
+export function restartNotes(before: JsonObject, after: JsonObject, all: Objects): string[] {
   if (restartsItself(after)) {
     const [from, to] = [before, after].map((object) => objectAt(objectAt(object, "spec"), "template"));
     return equalJson(from, to) ? [] : ["restarts its Pods"];
@@ -45,7 +45,8 @@ export function restartNotes(before: JsonObject, after: JsonObject, workloads: r
   if (after["kind"] !== "ConfigMap" && after["kind"] !== "Secret") return [];
   const [oldName, name] = [before, after].map((object) => formatRef(refOf(object as KubeObject)));
   const hasChanged = (key: string): boolean => oldName !== name || !equalJson(dataOf(before, key), dataOf(after, key));
-  return workloads
+  return [...all.values()]
+    .filter(restartsItself)
     .map((workload) => workload as KubeObject)
     .filter((workload) => oldName !== name || restartAnnotationOf(workload) === "true")
     .filter((workload) => configReadsOf(workload).some(({ ref, key }) => formatRef(ref) === name && hasChanged(key)))
@@ -54,7 +55,7 @@ export function restartNotes(before: JsonObject, after: JsonObject, workloads: r
 }
 
 /** Returns true for a workload that replaces its Pods when their template changes. */
-export function restartsItself(object: JsonObject): boolean {
+function restartsItself(object: JsonObject): boolean {
   if (object["metadata"] === undefined || !isRestartable(refOf(object as KubeObject))) return false;
   return objectAt(objectAt(object, "spec"), "updateStrategy")["type"] !== "OnDelete";
 }

@@ -87,13 +87,16 @@ function encryptionProblem(path: Path, value: string): { message: string; fix: s
   };
 }
 
-/** Yields all values that are neither objects nor lists, with their paths, in document order. */
-export function* leafValues(value: Json, path: Path = []): Generator<[Path, Json]> {
-  if (Array.isArray(value)) {
-    for (const [index, item] of value.entries()) yield* leafValues(item, [...path, index]);
-  } else if (isJsonObject(value)) {
-    for (const [key, item] of Object.entries(value)) yield* leafValues(item, [...path, key]);
-  } else yield [path, value];
+/** Lists all values that are neither objects nor lists, with their paths, in document order. */
+export function leafValues(document: Json): [Path, Json][] {
+  const leaves: [Path, Json][] = [];
+  const visit = (value: Json, path: Path): void => {
+    if (Array.isArray(value)) for (const [index, item] of value.entries()) visit(item, [...path, index]);
+    else if (isJsonObject(value)) for (const [key, item] of Object.entries(value)) visit(item, [...path, key]);
+    else leaves.push([path, value]);
+  };
+  visit(document, []);
+  return leaves;
 }
 
 /** Only a direct entry of `data` or `stringData`, such as `/data/password`, may be encrypted. */

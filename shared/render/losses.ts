@@ -26,6 +26,7 @@ export type ManifestLoss = Loss & { kind: Exclude<Loss["kind"], "refused"> };
 type Found = Pick<ManifestLoss, "kind" | "what">;
 type Objects = readonly KubeObject[];
 
+const OFFERING_KINDS: ReadonlySet<string> = new Set(["Service", "ConfigMap", "Secret", "ServiceAccount"]);
 /** The forecast assumes that a DaemonSet has run on such a node. */
 const USUAL_NODE = { "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64" };
 /** Kubernetes gives the Pods of a StatefulSet these labels, which no template shows. */
@@ -36,43 +37,66 @@ const ADDED_LABELS = /^(?:statefulset|apps)\.kubernetes\.io\/pod-(?:name|index)$
  * workload. `after` has only what is left after pruning.
  */
 export function forecastLosses(before: Objects, after: Objects): ManifestLoss[] {
-  const formers = new Map(before.map((object) => [identityOf(refOf(object)), object]));
+  const formers = new Map(before.map((object) => [factsOf(object).identity, object]));
   const gone = lostOffers(before, after);
   const [oldPods, pods] = [before, after].map(podsByNamespace) as [PodsByNamespace, PodsByNamespace];
   const services = (objects: Objects) => new Set(objects.filter(isService).flatMap(offersOf));
   const [oldServices, newServices] = [services(before), services(after)];
   return after.flatMap((object) => {
-    const former = formers.get(identityOf(refOf(object)));
+    const former = formers.get(factsOf(object).identity);
     const needs = gone.size === 0 ? [] : needsOf(object);
-    const found = [
-      ...needs.flatMap((what): Found[] => (gone.has(what) ? [{ kind: "needed", what }] : [])),
-      ...(former === undefined
-        ? []
-        : [
-            ...lostNodes(former, object),
-            ...lostClaims(former, object),
-            ...lostPods(former, object, oldPods, pods),
-            ...lostBackends(former, object, oldServices, newServices),
-          ]),
-    ];
+    const found = needs.flatMap((what): Found[] => (gone.has(what) ? [{ kind: "needed", what }] : []));
+    if (former !== undefined) {
+      found.push(...lostNodes(former, object), ...lostClaims(former, object));
+      if (isService(object)) found.push(...lostPods(former, object, oldPods, pods));
+      found.push(...lostBackends(former, object, oldServices, newServices));
+    }
     return distinctLosses(found.map((each) => ({ ...each, object: formatRef(refOf(object)) })));
   });
+}
+
+interface Facts {
+  identity: string;
+  namespace: string;
+  pods: readonly PodTemplate[];
+  claims: readonly string[];
+  backends: ReadonlyMap<string, string>;
+}
+
+/** Each overlay gets a forecast, and they share most of their objects. */
+const FACTS = new WeakMap<KubeObject, Facts>();
+
+function factsOf(object: KubeObject): Facts {
+  return FACTS.getOrInsertComputed(object, readFacts);
+}
+
+function readFacts(object: KubeObject): Facts {
+  const ref = refOf(object);
+  return {
+    identity: identityOf(ref),
+    namespace: ref.namespace,
+    pods: podTemplatesOf(object),
+    claims: mountedClaims(object),
+    backends: backendsOf(object),
+  };
 }
 
 /** Names the objects, keys and ports that others may need, and that `after` no longer has. */
 export function lostOffers(before: Objects, after: Objects): Set<string> {
   const kept = new Set(after.flatMap(offersOf));
   const made = new Set(after.flatMap(secretsMadeBy));
-  const lost = before.filter((object) => !made.has(formatRef(refOf(object)))).flatMap(offersOf);
+  const lost = before
+    .filter((object) => object.kind !== "Secret" || !made.has(formatRef(refOf(object))))
+    .flatMap(offersOf);
   return new Set(lost.filter((offer) => !kept.has(offer)));
 }
 
 /** Names the object, and those of its keys or ports that others may need. */
 export function offersOf(object: KubeObject): string[] {
+  if (!OFFERING_KINDS.has(groupKindOf(object))) return [];
   const name = identityOf(refOf(object));
   if (isService(object))
     return portsOf(object).flatMap(({ port, name: alias = port }) => [`${name}:${port}`, `${name}:${alias}`]);
-  if (!["ConfigMap", "Secret", "ServiceAccount"].includes(groupKindOf(object))) return [];
   const keys = ["data", "binaryData", "stringData"].flatMap((part) => Object.keys(objectAt(object, part)));
   return [name, ...keys.map((key) => `the key ${key} of ${name}`)];
 }
@@ -127,7 +151,8 @@ export function hasLabels(labels: JsonObject, selector: JsonObject): boolean {
 }
 
 function lostClaims(former: KubeObject, object: KubeObject): Found[] {
-  return mountedClaims(former).flatMap((what) => (mountedClaims(object).includes(what) ? [] : { kind: "claim", what }));
+  const { claims } = factsOf(object);
+  return factsOf(former).claims.flatMap((what) => (claims.includes(what) ? [] : { kind: "claim", what }));
 }
 
 export function mountedClaims(workload: KubeObject): string[] {
@@ -152,8 +177,8 @@ export function mountedClaims(workload: KubeObject): string[] {
 type PodsByNamespace = ReadonlyMap<string, readonly PodTemplate[]>;
 
 function podsByNamespace(objects: Objects): PodsByNamespace {
-  const groups = Map.groupBy(objects, (object) => refOf(object).namespace);
-  return new Map(Array.from(groups, ([namespace, same]) => [namespace, same.flatMap(podTemplatesOf)]));
+  const groups = Map.groupBy(objects.map(factsOf), ({ namespace }) => namespace);
+  return new Map(Array.from(groups, ([namespace, same]) => [namespace, same.flatMap(({ pods }) => pods)]));
 }
 
 function lostPods(former: KubeObject, service: KubeObject, oldPods: PodsByNamespace, pods: PodsByNamespace): Found[] {
@@ -197,8 +222,8 @@ function reaches(port: JsonObject, pods: readonly PodTemplate[]): boolean | unde
 
 /** A backend that is new is a loss only if it takes the place of one that had worked. */
 function lostBackends(former: KubeObject, ingress: KubeObject, had: Set<string>, has: Set<string>): Found[] {
-  const old = backendsOf(former);
-  return [...backendsOf(ingress)].flatMap(([route, what]) =>
+  const old = factsOf(former).backends;
+  return [...factsOf(ingress).backends].flatMap(([route, what]) =>
     had.has(old.get(route) ?? "") && !has.has(what) ? { kind: "backend", what } : [],
   );
 }
@@ -221,7 +246,7 @@ export function backendsOf(ingress: KubeObject): Map<string, string> {
 }
 
 function isService(object: KubeObject): boolean {
-  return groupKindOf(object) === "Service";
+  return object.kind === "Service" && groupKindOf(object) === "Service";
 }
 
 export function portsOf(service: KubeObject): JsonObject[] {

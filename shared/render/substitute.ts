@@ -67,8 +67,8 @@ export function substitute(
     return entries.some(([key, item]) => item !== value[key]) ? Object.fromEntries(entries) : value;
   };
   const requireFixedKey = (key: string): void => {
-    const names = Array.from(key.matchAll(/\$\{([^}]*)\}/g), ([, inner = ""]) => referenceOf(inner).name);
-    if (names.some((name) => values.has(name))) throw variableError("a key cannot hold variables");
+    if (key.includes("${") && namesIn(key).some((name) => values.has(name)))
+      throw variableError("a key cannot hold variables");
     // Otherwise a Pod could pretend to belong to any bundle.
     if (key === reservedLabel && at.at(-2) === "labels" && (at.length !== 3 || at[0] !== "metadata")) {
       throw new AppError("schema", "only the agent may set this label", { where: `${file} ${jsonPointer(at)}` });
@@ -106,6 +106,10 @@ export function substitute(
     new AppError("variable", message, { where: `${file} ${jsonPointer(at)}`, fix });
 
   return substituteValue(object) as KubeObject;
+}
+
+function namesIn(text: string): string[] {
+  return Array.from(text.matchAll(/\$\{([^}]*)\}/g), ([, inner = ""]) => referenceOf(inner).name);
 }
 
 /** A reference with an unknown encoding is treated as a plain name, which no bundle can declare. */

@@ -11,7 +11,7 @@ import { locationIn, type ObjectFile } from "../content/manifests.ts";
 export function missingQuoteErrors(files: readonly ObjectFile[], declared: readonly string[]): AppError[] {
   const manifests = declared.length === 0 ? [] : files.filter(({ release }) => release === undefined);
   return manifests.flatMap((file) =>
-    [...leafValues(file.object)].flatMap(([path, text]) => {
+    leafValues(file.object).flatMap(([path, text]) => {
       if (typeof text !== "string") return [];
       const found = referencesIn(text).find(
         ({ name, encodings, index }) =>

@@ -8,7 +8,7 @@ import { withDetails } from "../../error-details.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
 import { pullPolicyHarms } from "../content/pull-policy.ts";
 import type { Harm } from "../harms.ts";
-import { otherImages, pinnableImages } from "../images/custom-images.ts";
+import { type FoundImage, otherImages, pinnableImages } from "../images/custom-images.ts";
 import { schemaCheck } from "../schema/object-check.ts";
 import type { Validator } from "../schema/validator.ts";
 import { checkedServiceErrors } from "./health-checks.ts";
@@ -59,15 +59,16 @@ function checkUnderDelegation(
   const atSource = (error: AppError) => atSourceLine(error, bundle.files, where);
   try {
     const { check, warnings } = schemaCheck(validator, bundle.delegation);
-    const others: string[] = [];
+    const others = new Map<RenderedFile, FoundImage[]>();
     const { images, refusals } = renderForBuild(bundle, (rendered, sampled) => {
       objects.push(rendered);
-      others.push(...otherImages(rendered.object).map(({ image }) => image));
+      others.set(rendered, otherImages(rendered.object));
       return [...check(rendered, sampled), ...checkedServiceErrors(bundle.manifest.health, rendered.object)];
     });
-    warnings.push(...objects.flatMap((rendered) => unpinnedImageWarnings(rendered, images)));
+    for (const [rendered, found] of others) warnings.push(...unpinnedImageWarnings(rendered, found, images));
     const lines = warnings.map(atSource).map((warning) => `${warning.where}: ${warning.message}`);
-    const all = new Set([...images, ...others.filter((image) => pinnedDigest(image) !== null)]);
+    const otherNames = [...others.values()].flat().map(({ image }) => image);
+    const all = new Set([...images, ...otherNames.filter((image) => pinnedDigest(image) !== null)]);
     return {
       images: [...all].toSorted().map(imageEntry),
       faults: refusals.map(atSource),
@@ -90,10 +91,11 @@ function checkUnderDelegation(
  */
 function unpinnedImageWarnings(
   { path: file, file: source, object }: RenderedFile,
+  others: readonly FoundImage[],
   pinned: readonly string[],
 ): AppError[] {
   const lockable = new Set(pinnableImages(source).map(({ path }) => path));
-  const unpinned = otherImages(object).filter(({ image }) => pinnedDigest(image) === null);
+  const unpinned = others.filter(({ image }) => pinnedDigest(image) === null);
   return unpinned.map(({ path, image }) => {
     const fix = lockable.has(path)
       ? "run `skerry bundle lock`"

@@ -1,10 +1,16 @@
 import { jsonPointer } from "../../../shared/contract/documents/validate.ts";
 import { isCustomKind } from "../../../shared/kubernetes/health-checked-kinds.ts";
-import { groupKindOf, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import {
+  groupKindOf,
+  type Json,
+  type JsonObject,
+  type KubeObject,
+  objectsAt,
+} from "../../../shared/kubernetes/kube-object.ts";
 import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";
 import { imagesOf } from "../../../shared/render/images.ts";
 
-interface FoundImage {
+export interface FoundImage {
   /** The path is a JSON pointer. */
   path: string;
   image: string;
@@ -47,20 +53,23 @@ export function pinnableImages(object: KubeObject): FoundImage[] {
  */
 export function otherImages(object: KubeObject): FoundImage[] {
   if (object.kind === "Secret" || object.kind === "CustomResourceDefinition") return [];
-  const ofContainers = new Set(imagesOf(object).map(({ path }) => path));
-  const leaves = [...leafValues(object)].filter(([[top]]) => top !== "metadata");
-  const texts = new Map(leaves.map(([path, value]) => [jsonPointer(path), value]));
-  return leaves.flatMap(([steps, value]) => {
-    const path = jsonPointer(steps);
-    if (typeof value !== "string" || ofContainers.has(path)) return [];
-    const sibling = (key: string | number) => String(texts.get(jsonPointer([...steps.slice(0, -1), key])) ?? "");
-    const [name, image] = nameAndValue(steps, value, sibling);
+  const found = leafValues(object).flatMap(([steps, value]) => {
+    if (steps[0] === "metadata" || typeof value !== "string") return [];
+    const [name, image] = nameAndValue(steps, value, (key) => textAt(object, [...steps.slice(0, -1), key]));
     if (!IMAGE_NAME.test(name) || !REFERENCE.test(image) || /\.(?:png|jpe?g|gif|svg|webp)$/.test(image)) return [];
     // Outside the image field of a custom kind, a single word such as `true` is unlikely to be an
     // image.
     const isCustomField = isCustomKind(object.apiVersion) && /^image(?:Name)?$/.test(String(steps.at(-1)));
-    return isCustomField || /[/:]/.test(image) ? [{ path, image }] : [];
+    return isCustomField || /[/:]/.test(image) ? [{ path: jsonPointer(steps), image }] : [];
   });
+  const ofContainers = new Set(imagesOf(object).map(({ path }) => path));
+  return found.filter(({ path }) => !ofContainers.has(path));
+}
+
+/** Returns the empty string if the path leads to nothing, to a list or to an object. */
+function textAt(object: KubeObject, steps: readonly (string | number)[]): string {
+  const value = steps.reduce<Json | undefined>((parent, key) => (parent as JsonObject)[key], object);
+  return typeof value === "object" ? "" : String(value ?? "");
 }
 
 /** The name of a value is its key, the name of an environment variable, or a flag. */
@@ -91,7 +100,7 @@ export interface RepeatedImage extends FoundImage {
  */
 export function repeatedImages(object: KubeObject, images: ReadonlySet<string>): RepeatedImage[] {
   if (object.kind === "CustomResourceDefinition") return [];
-  return [...leafValues(object)].flatMap(([steps, value]) => {
+  return leafValues(object).flatMap(([steps, value]) => {
     if (typeof value !== "string") return [];
     const prefix = /^-[\w.-]+=/.exec(value)?.[0] ?? "";
     const image = value.slice(prefix.length);

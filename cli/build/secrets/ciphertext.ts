@@ -76,7 +76,7 @@ export async function checkCiphertext(
 
 /** Also searches base64 values, as in Secrets and `binaryData`. */
 function ciphertextsIn({ object }: ObjectFile): { pointer: string; ciphertext: string; isWholeFile: boolean }[] {
-  return [...leafValues(object)].flatMap(([path, value]) => {
+  return leafValues(object).flatMap(([path, value]) => {
     if (typeof value !== "string") return [];
     const isBase64 = (object.kind === "Secret" || path[0] === "binaryData") && !hasCiphertext(value);
     const text = isBase64 ? Buffer.from(value, "base64").toString("latin1") : value;

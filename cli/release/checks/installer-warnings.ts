@@ -38,12 +38,10 @@ export function installerWarnings(before: BundleVersion | null, after: BundleVer
 }
 
 function removedInstallers(old: Content, next: Content): KubeObject[] {
-  const remaining = new Set([...next.objects.values()].map((object) => identityOf(refOf(object))));
-  return [...old.objects.values()].filter(
-    (object) =>
-      installsRelease(object) &&
-      !remaining.has(identityOf(refOf(object))) &&
-      (keepMarkOf(object) ?? movesToOf(object)) === undefined,
+  const installersOf = ({ objects }: Content): KubeObject[] => [...objects.values()].filter(installsRelease);
+  const remaining = new Set(installersOf(next).map((object) => identityOf(refOf(object))));
+  return installersOf(old).filter(
+    (object) => !remaining.has(identityOf(refOf(object))) && (keepMarkOf(object) ?? movesToOf(object)) === undefined,
   );
 }
 

@@ -7,17 +7,23 @@ import { dataOf } from "./unseen-changes.ts";
 
 /** Warns of a rolling update whose new Pod needs a port or device that the old Pod still has. */
 export function roomWarnings(before: BundleVersion, after: BundleVersion, isReplaced = replacesPods): string[] {
+  // Overlays share most objects, so each is read only once.
+  const needs = new Map<KubeObject, string[]>();
   const warnings = contentPairs(before, after).flatMap(([old, next]) =>
     [...next.objects].flatMap(([name, object]) => {
       const former = old.objects.get(name);
-      if (former === undefined || !needsSpareRoom(object)) return [];
-      const taken = nodeResourcesOf(objectAt(templateOf(former), "spec"));
-      const needed = nodeResourcesOf(objectAt(templateOf(object), "spec")).find((each) => taken.includes(each));
+      if (former === undefined) return [];
+      const resources = needs.getOrInsertComputed(object, () => (needsSpareRoom(object) ? resourcesOf(object) : []));
+      const needed = resources.find((each) => resourcesOf(former).includes(each));
       if (needed === undefined || !isReplaced(former, object, old, next)) return [];
       return `${name} starts a new Pod while the old Pod still has ${needed}, so the update fails at a site without room for both. For such sites, ${roomFix(name)}.`;
     }),
   );
   return [...new Set(warnings)];
+}
+
+function resourcesOf(workload: KubeObject): string[] {
+  return nodeResourcesOf(objectAt(templateOf(workload), "spec"));
 }
 
 function templateOf(workload: KubeObject): JsonObject {

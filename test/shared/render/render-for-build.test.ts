@@ -6,7 +6,7 @@ import type { VariableDeclaration } from "../../../shared/contract/documents/var
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { type BundleDraft, renderForBuild } from "../../../shared/render/render-for-build.ts";
 import { sampleValues } from "../../../shared/render/sample-values.ts";
-import { selectorsOverlap } from "../../../shared/render/selector-overlap.ts";
+import { overlappingSelectors, selectorsOverlap } from "../../../shared/render/selector-overlap.ts";
 import { fc } from "../../support/property.ts";
 import { built, object, refusal } from "./sample.ts";
 
@@ -187,15 +187,29 @@ describe("two selectors", () => {
       .map(([key, operator, values]) => expression(key, operator as "In", ...values)),
   );
 
+  const values = [undefined, "a", "b", "c"];
+  const sites = values.flatMap((r) => values.map((s) => ({ ...(r && { r }), ...(s && { s }) })));
+  const haveSite = (selectors: readonly LabelSelector[]): boolean =>
+    sites.some((labels) => selectors.every((selector) => matchesLabels(selector, labels)));
+  const lists = fc.array(some, { maxLength: 4 }).map((selectors) => selectors as LabelSelector[]);
+
   it("overlap exactly if some site matches both", async () => {
-    const values = [undefined, "a", "b", "c"];
-    const sites = values.flatMap((r) => values.map((s) => ({ ...(r && { r }), ...(s && { s }) })));
     await fc.assert(
-      fc.property(fc.array(some, { maxLength: 4 }), (selectors) => {
-        const found = sites.some((labels) =>
-          selectors.every((selector) => matchesLabels(selector as LabelSelector, labels)),
-        );
-        expect(selectorsOverlap(selectors as LabelSelector[])).toBe(found);
+      fc.property(lists, (selectors) => {
+        expect(selectorsOverlap(selectors)).toBe(haveSite(selectors));
+      }),
+    );
+  });
+
+  it("are checked together if some site matches both, and the earlier ones of the set", async () => {
+    await fc.assert(
+      fc.property(lists, (selectors) => {
+        const expected = selectors.map((own) => {
+          const chosen: LabelSelector[] = [];
+          for (const other of selectors) if (other === own || haveSite([own, ...chosen, other])) chosen.push(other);
+          return chosen;
+        });
+        expect(overlappingSelectors(selectors)).toEqual(expected);
       }),
     );
   });
