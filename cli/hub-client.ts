@@ -1,4 +1,4 @@
-import type * as z from "zod/mini";
+import * as z from "zod/mini";
 import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../shared/contract/api/actions.ts";
 import type { BundleRevertView } from "../shared/contract/api/bundle-revert.ts";
 import type { DriveContent, VisitAnswer } from "../shared/contract/api/drives.ts";
@@ -62,6 +62,8 @@ export interface HubOptions {
 }
 
 const TIMEOUT_MS = 30_000;
+/** From this size on, compiling the schema of an answer takes less time than it saves. */
+const LARGE_ANSWER_CHARACTERS = 500_000;
 const ANSWER_MAX_BYTES = 256 * 1024 * 1024;
 const PROBLEM_MAX_BYTES = 64 * 1024;
 const EVENTS_PER_PAGE = 500;
@@ -207,7 +209,7 @@ export class HubClient {
   }: {
     rollout?: string | undefined;
     run?: string;
-    phase?: RunView["phase"];
+    phase?: RunView["phase"] | "open";
     last?: number;
     commit?: string;
   }): Promise<RolloutList> {
@@ -333,7 +335,7 @@ export class HubClient {
     if (isApi) this.#requireNewEnough(answer);
     if (answer.status >= 300) throw this.#refusal(answer, (await this.#connect()).login);
     this.hasAnswered = true;
-    return validate(schema, body, "answer");
+    return validate(answer.text.length > LARGE_ANSWER_CHARACTERS ? z.compile(schema) : schema, body, "answer");
   }
 
   /**

@@ -16,6 +16,9 @@ export const RUN_PHASES = [
 ] as const;
 export type RunPhase = (typeof RUN_PHASES)[number];
 
+/** In these phases, a run has not yet brought its version to all waves, and may still do so. */
+export const OPEN_PHASES: ReadonlySet<string> = new Set<RunPhase>(["planned", "preparing", "rolling", "paused"]);
+
 export const VERBS = {
   pause: ["planned", "preparing", "rolling", "paused"],
   resume: ["paused"],

@@ -10,6 +10,7 @@ import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { inOrderOfAfter } from "../../shared/repository/order-of-rollouts.ts";
 import { type BundleSource, readBundleSource } from "../build/bundle-source.ts";
 import { ErrorList } from "../build/error-list.ts";
+import { openRolloutOnce } from "../checkout/open-rollout.ts";
 import { rolloutFinder, rolloutsToRelease } from "../checkout/rollout-files.ts";
 import { findBlobs } from "../git/repository.ts";
 import { readText } from "../sign/signed-files.ts";
@@ -26,7 +27,7 @@ export async function readRolloutFiles(comparison: Reader): Promise<OpenRollout[
     await attempt(comparison, [file], async () => {
       requireName(name, file, "rollouts/NAME.yaml");
       const text = await readText(join(folder, file));
-      const { spec, where } = openRolloutFile(Buffer.from(text), file);
+      const { spec, where } = await openRolloutOnce(text, file);
       unsorted.push({ name, file, text, spec, where, deployed: spec.version, sites: spec.sites });
     });
   }

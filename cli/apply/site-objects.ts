@@ -124,7 +124,7 @@ function parseVersion(version: BundleVersion): ParsedVersion {
 }
 
 function overlaysOf({ version, record }: Given): Overlay[] {
-  if (version === null || record === null) return [];
+  if (version?.manifest.overlays === undefined || record === null) return [];
   return parsed.getOrInsertComputed(version, parseVersion).select(record.labels);
 }
 

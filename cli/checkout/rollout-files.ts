@@ -4,13 +4,13 @@ import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { dnsLabel, type LabelSelector } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
-import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import type { BundleSource } from "../build/bundle-source.ts";
 import { readObjects, remembered } from "../git/git-session.ts";
 import { findBlobs } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
 import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
 import type { Checkout } from "./checkout.ts";
+import { openRolloutOnce } from "./open-rollout.ts";
 
 /** A bundle's branch keeps at most this many versions, so older edits do not matter. */
 const SEARCHED_EDITS = 100;
@@ -63,7 +63,7 @@ async function readRolloutTexts(folder: string): Promise<RolloutText[]> {
   const texts: RolloutText[] = [];
   for (const entry of (await listFolder(join(folder, "rollouts"))).filter((name) => name.endsWith(".yaml"))) {
     const text = await readText(join(folder, "rollouts", entry));
-    texts.push({ entry, text, named: await remembered(["bundle of", text], async () => bundleIn(text)) });
+    texts.push({ entry, text, named: await bundleIn(text, `rollouts/${entry}`) });
   }
   return texts;
 }
@@ -79,9 +79,7 @@ async function rolloutsAmong(
     const file = `rollouts/${entry}`;
     // If a broken file were left out, a release could write a new one for all sites.
     if (named === null ? !`${entry} ${text}`.split(/[^\w-]/).includes(bundle) : named !== bundle) continue;
-    const { spec } = await remembered(["opened rollout", file, text], async () =>
-      openRolloutFile(Buffer.from(text), file),
-    );
+    const { spec } = await openRolloutOnce(text, file);
     const deployed = main === null ? null : await versionAt(folder, main, file);
     rollouts.push({
       name: entry.slice(0, -".yaml".length),
@@ -95,16 +93,22 @@ async function rolloutsAmong(
   return rollouts;
 }
 
-function bundleIn(text: string): string | null {
-  const named = parseDocument(text, { schema: "failsafe" }).get("bundle");
-  return dnsLabel.safeParse(named).data ?? null;
+function bundleIn(text: string, file: string): Promise<string | null> {
+  return openRolloutOnce(text, file).then(
+    ({ spec }) => spec.bundle,
+    () => dnsLabel.safeParse(parseDocument(text, { schema: "failsafe" }).get("bundle")).data ?? null,
+  );
 }
 
-/** A broken file of another bundle must not stop a release, so nothing is validated here. */
+/** A broken file of another bundle must not stop a release, so this also reads invalid files. */
 function versionAt(folder: string, commit: string, file: string): Promise<string | null> {
   return remembered(["version at", folder, commit, file], async () => {
     const [text = null] = await findBlobs(folder, [`${commit}:${file}`]);
-    return text === null ? null : valueIn(String(text), "version");
+    if (text === null) return null;
+    return await openRolloutOnce(String(text), file).then(
+      ({ spec }) => spec.version,
+      () => valueIn(String(text), "version"),
+    );
   });
 }
 

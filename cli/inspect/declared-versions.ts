@@ -6,9 +6,9 @@ import { type LabelSelector, matchesAnyPattern } from "../../shared/contract/doc
 import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import type { VariableDeclaration } from "../../shared/contract/documents/variable.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
-import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { ErrorList } from "../build/error-list.ts";
+import { openRolloutOnce } from "../checkout/open-rollout.ts";
 import { readHistory } from "../git/bundle-history.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import { readText } from "../sign/signed-files.ts";
@@ -35,7 +35,8 @@ export async function readDeclaredVersions(folder: string): Promise<DeclaredVers
   const versions: DeclaredVersion[] = [];
   let repository: Promise<Repository> | undefined;
   const ofRollout = async (file: string): Promise<void> => {
-    const { bundle, version, sites } = openRolloutFile(Buffer.from(await readText(join(folder, file))), file).spec;
+    const { spec } = await openRolloutOnce(await readText(join(folder, file)), file);
+    const { bundle, version, sites } = spec;
     repository ??= openRepository(folder);
     const history = await readHistory(await repository, bundle);
     const manifest = history.versions.find((each) => each.manifest.version === version)?.manifest;

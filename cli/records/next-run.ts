@@ -2,13 +2,21 @@
 
 import type { RunView } from "../../shared/contract/api/fleet.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import { OPEN_PHASES } from "../../shared/run-verbs.ts";
 import { command } from "../../shared/texts/behind-reasons.ts";
+import type { HubClient } from "../hub-client.ts";
 
 const NAMED_SITES = 10;
 
 /** Such a run brings the newest records itself, and the hub starts no other run beside it. */
 export function isUnderWay({ phase, verbs }: RunView): boolean {
-  return ["planned", "preparing", "rolling", "paused"].includes(phase) && !verbs.includes("start");
+  return OPEN_PHASES.has(phase) && !verbs.includes("start");
+}
+
+/** Each run lists all its sites, so the hub leaves out the runs that have ended. */
+export async function runsUnderWay(hub: HubClient): Promise<RunView[]> {
+  const { runs } = await hub.rollouts({ phase: "open", last: 1 });
+  return runs.filter(isUnderWay);
 }
 
 /** Says when a run that is under way gives these sites their new values. */

@@ -45,7 +45,7 @@ const SOURCES: Readonly<Record<NameKind, NameSource>> = {
     return sites.map(({ id, state }) => ({ text: id, description: state }));
   },
   rollout: async (hub) => {
-    const { rollouts } = await hub.rollouts({ last: 1 });
+    const { rollouts } = await hub.rolloutsWithoutRuns();
     return rollouts.map(({ name, version }) => ({ text: name, description: version ?? "" }));
   },
   run: async (hub, _context, { rollout }) => {

@@ -12,7 +12,7 @@ import type { SigningContext } from "../../checkout/signing-context.ts";
 import { withoutUnreadable } from "../../error-details.ts";
 import { documentAt } from "../../git/document-history.ts";
 import { nameSites, publishRecords, type RecordChange, requireNoDraftEdits } from "../../records/change-records.ts";
-import { deliveryByRun, isUnderWay } from "../../records/next-run.ts";
+import { deliveryByRun, runsUnderWay } from "../../records/next-run.ts";
 import type { RootChain } from "../../sign/root-chain.ts";
 import { writeJournaled, writeUnsigned } from "../../sign/signed-files.ts";
 import { SIGN_COMMAND, siteRule } from "./read-values-file.ts";
@@ -85,7 +85,7 @@ export async function printNextRuns(
   byBundle: ReadonlyMap<string, readonly RecordChange[]> = changesByBundle(changes),
   what = "secret values",
 ): Promise<void> {
-  const runs = changes.length > 0 && (await askHub(context, async (hub) => (await hub.rollouts({ last: 1 })).runs));
+  const runs = byBundle.size > 0 && (await askHub(context, runsUnderWay));
   for (const [bundle, changed] of byBundle) {
     const rollouts = await withoutUnreadable(context, bundle, () => rolloutsOf(checkout, bundle));
     for (const { name, deployed, sites } of await withoutPartialRemovals(checkout, rollouts)) {
@@ -93,7 +93,7 @@ export async function printNextRuns(
       if (deployed === null || selected.length === 0) continue;
       const run = runs === false ? undefined : runs.find(({ rollout }) => rollout === name);
       const news = `${bundle} gets other ${what} at ${nameSites(selected)}`;
-      if (run !== undefined && isUnderWay(run)) {
+      if (run !== undefined) {
         const ids = selected.map((change) => change.next.id);
         context.print(`${news}. ${deliveryByRun(run, ids)}`);
         continue;

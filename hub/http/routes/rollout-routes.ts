@@ -10,7 +10,7 @@ import {
 import { textPattern } from "../../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
-import { RUN_PHASES } from "../../../shared/run-verbs.ts";
+import { OPEN_PHASES, RUN_PHASES } from "../../../shared/run-verbs.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import { jobsOfRollbackRun } from "../../rollout/model/purpose.ts";
 import type { Run } from "../../rollout/model/run.ts";
@@ -26,7 +26,8 @@ import { problemResponse } from "../problem-response.ts";
 const LIST = readRoute({
   name: "listRollouts",
   path: "/api/v1/rollouts",
-  summary: "All rollouts and runs. Old runs have counts, and list their sites only if `run` names them",
+  summary:
+    "All rollouts and runs. Old runs have counts, and list their sites only if `run` names them. The `phase` `open` selects the runs that are planned, preparing, rolling or paused",
   // The schema is not strict, because scripts may rely on unknown parameters being ignored here.
   query: z.object({
     commit: z.optional(textPattern("must be the id of a commit, at least its first 7 digits", /^[0-9a-f]{7,64}$/)),
@@ -34,8 +35,8 @@ const LIST = readRoute({
     rollout: z.optional(z.string()),
     /** Selects only this run. */
     run: z.optional(z.string()),
-    /** Selects only the runs in this phase. */
-    phase: z.optional(z.enum(RUN_PHASES)),
+    /** Selects only the runs in this phase. `open` stands for all of `OPEN_PHASES`. */
+    phase: z.optional(z.enum([...RUN_PHASES, "open"])),
     /** Selects only this many of each rollout's newest runs, and reads no run from the store. */
     last: z.optional(positiveNumber(1000)),
   }),
@@ -44,7 +45,7 @@ const LIST = readRoute({
     const isWanted = (run: AnyRun) =>
       (rollout ?? run.rollout) === run.rollout &&
       (id ?? run.id) === run.id &&
-      (phase ?? run.phase.kind) === run.phase.kind;
+      (phase === "open" ? OPEN_PHASES.has(run.phase.kind) : (phase ?? run.phase.kind) === run.phase.kind);
     const snapshot = last === undefined ? await hub.readWithArchived(isWanted) : hub.read();
     return rolloutList(snapshot, { commit, isWanted, last });
   },
