@@ -1,8 +1,9 @@
 import { describe, expect, it } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { siteState } from "../../../hub/rollout/facts/evidence.ts";
-import { askAgain } from "../../../hub/rollout/requests/site-requests.ts";
+import { askAgain, revertSite } from "../../../hub/rollout/requests/site-requests.ts";
 import { played, type Scenario } from "./scenario.ts";
+import { fleetAfter } from "./tables/events.ts";
 
 const ROLLING = "join s-1 runs=v1; rollout v2; step";
 const COMPLETED = `${ROLLING}; report s-1 committed v2; step`;
@@ -105,4 +106,24 @@ describe("a person's request for one site", () => {
   ])("%s is refused with a reason after %s", (verb, commands, refusal) => {
     expect(ask(verb, withNewRecord(commands))).toEqual({ refusal });
   });
+});
+
+it.each([
+  ["", "pos is assigned again with site record 2"],
+  [", a leaves", "pos is assigned again with site record 2; the site is offline, and gets it when it connects"],
+])("the answer to `site redeploy` says if the site must connect first (%s)", (more, message) => {
+  const fleet = fleetAfter(`a opens, north completes v1, a has a new secret${more}`);
+  expect(askAgain("redeploy", fleet.site("a").state, fleet.hub.facts())).toMatchObject({ message });
+});
+
+it("`site revert` takes back only the values that a run of site records has brought, also by drive", () => {
+  const rotation = "each of ab has a new secret, start north --records-only, sites follow";
+  const fleet = fleetAfter(
+    `a opens, b opens, north completes v1, north completes v2 half-present, b is visited, ${rotation}`,
+  );
+  fleet.play("b adopts its drive");
+  for (const site of ["a", "b"]) {
+    const { message } = revertSite(fleet.site(site).state, fleet.hub.facts());
+    expect(message).toMatch(/^pos rolls back from 1\.2\.0 to 1\.2\.0 with site record 1/);
+  }
 });

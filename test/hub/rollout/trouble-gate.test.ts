@@ -178,3 +178,54 @@ describe("a broken site in a run that asks for an automatic revert", () => {
     expect(reasons).toMatchObject([{ kind: "too-few-healthy" }]);
   });
 });
+
+describe("when a suspicion ends", () => {
+  const PLANNED = specOf({ waves: "auto" });
+
+  function suspectFor(hours: number, more: object = {}): NonNullable<Run["suspicion"]> {
+    return { since: ago(hours * HOUR), causes: {}, certain: {}, ...more };
+  }
+
+  it.each<[string, Partial<Run>, number | undefined]>([
+    ["soaks again after more than 26 hours", { spec: PLANNED, suspicion: suspectFor(27) }, NOW],
+    ["does not after a shorter suspicion", { spec: PLANNED, suspicion: suspectFor(25) }, undefined],
+    ["soaks again after each later one", { spec: PLANNED, suspicion: suspectFor(1), clearedAt: ago(DAY) }, NOW],
+    ["keeps that soak without a new suspicion", { spec: PLANNED, clearedAt: ago(DAY) }, ago(DAY)],
+    [
+      "does not for an earlier version's trouble",
+      { spec: PLANNED, suspicion: suspectFor(27, { isInherited: true }) },
+      undefined,
+    ],
+    ["does not if the file has written it", { suspicion: suspectFor(27) }, undefined],
+  ])("the open wave %s", (_, run, clearedAt) => {
+    const judged = judge(gateInput({ ...many(5, "lab", updated()), ...CALM }, { run })).run;
+    expect([judged.suspicion, judged.clearedAt]).toEqual([undefined, clearedAt]);
+  });
+
+  it("the second soak does not begin while the version is still suspect", () => {
+    const sites = { ...many(5, "lab", updated([["bundle base", 150]])), ...CALM };
+    const { run } = judge(gateInput(sites, { run: { spec: PLANNED, suspicion: suspectFor(27) } }));
+    expect([run.suspicion?.since, run.clearedAt]).toEqual([ago(27 * HOUR), undefined]);
+  });
+});
+
+describe("a last wave that needs half of its sites, of which a tenth are still updating,", () => {
+  function reasonsOf(open: number, spec: Run["spec"]): string[] {
+    const sites = {
+      ...many(18, "done", updated([], { wave: open })),
+      ...many(2, "slow", updated([], { wave: open, outcome: "applying" })),
+    };
+    const { plan } = gateInput(sites, { open }).run;
+    const waves = plan.waves.map((wave) => ({ ...wave, soakSeconds: 0, success: "50%" }));
+    return judge(gateInput(sites, { open, run: { spec, plan: { ...plan, waves } } })).reasons.map(({ kind }) => kind);
+  }
+
+  it("does not complete the run if the hub has planned it", () => {
+    expect(reasonsOf(2, specOf({ waves: "auto" }))).toEqual(["updating"]);
+  });
+
+  it("passes if the file has written it, or if another wave follows", () => {
+    expect(reasonsOf(2, specOf())).toEqual([]);
+    expect(reasonsOf(1, specOf({ waves: "auto" }))).toEqual([]);
+  });
+});

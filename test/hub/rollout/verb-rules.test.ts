@@ -48,3 +48,40 @@ it("a completed run offers `resume` only while its version has crashes that a pe
   expect(verbs(true)).toContain("resume");
   expect(verbs(false)).not.toContain("resume");
 });
+
+const HISTORY =
+  "each of abcdef runs base, each of abcdef sees base healthy, north completes v1, 2h pass, the hub has history";
+const SECOND_WAVE = `${HISTORY}, north names v2 patient-waves, a commits, b verifies, 20m pass`;
+
+it.each([
+  [
+    "is offered while the version is suspect",
+    `${HISTORY}, north names v2 three-soaking, sites follow, each of ab sees base unhealthy`,
+    true,
+  ],
+  ["is offered while a site of a wave that has passed is broken", `${SECOND_WAVE}, a falls ill`, true],
+  ["is not offered while all is well", SECOND_WAVE, false],
+  ["is not offered again for the same site", `${SECOND_WAVE}, a falls ill, resume north`, false],
+  [
+    "is not offered for a broken site of the open wave",
+    `${HISTORY}, north names v2 three-soaking, sites follow, a falls ill`,
+    false,
+  ],
+  ["is not offered once the run is aborted", `${SECOND_WAVE}, a falls ill, abort north`, false],
+  [
+    "is offered for a revert that a restored hub has paused",
+    "a opens, north completes v1, north completes v2, revert north, sites follow, the hub is restored",
+    true,
+  ],
+])("`resume` %s", (_, events, isOffered) => {
+  const run = fleetAfter(events).hub.run("north");
+  const resume = availableVerbs(run, []).verbs.find(({ verb }) => verb === "resume");
+  expect(resume?.blocker === null).toBe(isOffered);
+});
+
+it("a restore allows no other command for a run that was reverted", () => {
+  const { hub } = fleetAfter(
+    "a opens, north completes v1, north completes v2, revert north, sites follow, the hub is restored",
+  );
+  expect(refusalReason(hub.run("north"), { verb: "pause", who: "ada", reason: "test" }, [])).toMatch(/is reverted/);
+});

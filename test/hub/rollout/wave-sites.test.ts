@@ -66,3 +66,23 @@ it("an excused site that has rolled back does not close a wave that has passed",
   const { run, counts } = waveOf(1, [EXCUSABLE]);
   expect(afterPassing(run, counts)).toEqual([]);
 });
+
+it("an excusable site beyond the tenth is broken, and counts only once", () => {
+  const { excused, broken } = waveSites(0, waveOf(10, [EXCUSABLE, EXCUSABLE, { ...EXCUSABLE, isBroken: true }]).counts);
+  expect(excused.map(({ site }) => site)).toHaveLength(1);
+  expect(broken.map(({ site }) => site)).toHaveLength(2);
+});
+
+it.each<[string, Marks, number]>([
+  ["an updated site that has fallen silent is listed", {}, 1],
+  ["it is not if a person has waived it", { outcome: "succeeded", isWaived: true }, 0],
+  ["it is not if it was broken before", { isBroken: true }, 0],
+])("%s", (_, marks, silent) => {
+  const site: Marks = { outcome: "offline", updatedAt: 1, silentSince: 2, ...marks };
+  expect(waveSites(0, waveOf(4, [site]).counts).silent).toHaveLength(silent);
+});
+
+it("a waived site does not wait for its retry", () => {
+  const waived: Marks = { outcome: "deferred", retriedAt: 1, isWaived: true };
+  expect(waveSites(0, waveOf(4, [waived]).counts).awaitingRetry).toBe(0);
+});
