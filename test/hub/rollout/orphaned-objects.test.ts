@@ -89,3 +89,14 @@ it.each<[string, string[] | undefined, string[]]>([
     expect.stringContaining(`deletes what another bundle needs: ${PROXY} (needed by pos at 2 sites)`),
   ]);
 });
+
+it("a revert does not take from another bundle what that bundle brings itself", () => {
+  const config = "ConfigMap shop/paper";
+  const versionsWith = (offers: string[]) => [
+    { bundle: "pos", digest: digestOf(2), objects: [], needs: [config], offers },
+    { bundle: "printer", digest: digestOf(3), objects: [], offers: [] },
+    { bundle: "printer", digest: digestOf(4), objects: [], offers: [config] },
+  ];
+  expect(neededObjects("printer", [revertedAt("a", 2)], versionsWith([]))).toHaveLength(1);
+  expect(neededObjects("printer", [revertedAt("a", 2)], versionsWith([config]))).toEqual([]);
+});

@@ -123,7 +123,8 @@ it("`site revert` takes back only the values that a run of site records has brou
   );
   fleet.play("b adopts its drive");
   for (const site of ["a", "b"]) {
-    const { message } = revertSite(fleet.site(site).state, fleet.hub.facts());
-    expect(message).toMatch(/^pos rolls back from 1\.2\.0 to 1\.2\.0 with site record 1/);
+    expect(revertSite(fleet.site(site).state, fleet.hub.facts())).toMatchObject({
+      message: expect.stringMatching(/^pos rolls back from 1\.2\.0 to 1\.2\.0 with site record 1/),
+    });
   }
 });
