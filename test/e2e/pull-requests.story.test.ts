@@ -214,6 +214,10 @@ test("a merged secret is delivered, and one that was set for later travels with 
   await waitFor(async () => expect(await pins()).toEqual(["second", "for later"]), SLOWLY);
   const { text } = await host.check(host.open((clone) => setValue(clone, "s-1", "team-db", "again")));
   expect(text).toMatch(/is under way.*Wave first .* soaks again/s);
+  const rotation = await succeed(keyHolder(host.clone(), "third"), ...set, "--dry-run");
+  expect(rotation).toMatch(/The run team-db-\d+ is under way, and delivers them/);
+  const relabel = await succeed(keyHolder(), "site", "label", "s-1", "mark=new", "--dry-run", ...keys("site"));
+  expect(relabel).toMatch(/the run team-db-\d+ is under way, so the new labels move s-1 to no other wave/);
   await ship(host.revert(soak));
 });
 

@@ -90,6 +90,7 @@ test("the API reads an archived run from the store, but not for a command", asyn
   expect(await list("rollout=other")).toEqual([]);
   expect(await list("phase=rolling&last=1")).toMatchObject([{ id: "pos-3" }]);
   expect(await list("phase=paused&last=1")).toEqual([]);
+  expect(await list("phase=open&last=3")).toMatchObject([{ id: "pos-3" }]);
   const [summary] = await list("last=3");
   expect(reads).not.toHaveBeenCalled();
 

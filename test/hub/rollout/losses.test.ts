@@ -7,7 +7,6 @@ import { withKnownLosses } from "../../../hub/rollout/requests/known-losses.ts";
 import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { keyOfLoss, type Loss } from "../../../shared/contract/messages/losses.ts";
 import type { ReportItem } from "../../../shared/contract/messages/report.ts";
-import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import { gateInput, updated } from "./gate-input.ts";
 import { digestOf, memberOf, reportOf, runOf, specOf, targetOf, withReport } from "./samples.ts";
 
@@ -39,7 +38,7 @@ it("a version without Pods pauses only after its first wave, and not while somet
 
 it("after another rollout, it pauses only before its own first wave", () => {
   const run: Run = { ...RUN, stopsPods: true, spec: specOf({ after: [{ rollout: "lab" }] }) };
-  const reasonsAt = (index: number) => noPodsAfterOtherRolloutGate({ run, index, wave: RUN.plan.waves[0] as PlannedWave, now: 0 });
+  const reasonsAt = (index: number) => noPodsAfterOtherRolloutGate({ run, index, wave: "lab", now: 0 });
   expect(reasonsAt(0)).toMatchObject([{ kind: "no-pods", wave: null }]);
   expect(reasonsAt(1)).toEqual([]);
 });
