@@ -5,7 +5,7 @@ import { type Course, type CourseSite, forecastOf } from "../../../shared/waves/
 import { healthySeconds } from "../../fleet/healthy-time.ts";
 import { entryOf, type Freeze, isInEffect } from "../../fleet/pause-entry.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
-import { holdOfBundle, itemOf, valuesOfRunSince } from "../../rollout/facts/evidence.ts";
+import { hasAcknowledged, holdOfBundle, itemOf, siteState, valuesOfRunSince } from "../../rollout/facts/evidence.ts";
 import { reasonsAgainstEntry } from "../../rollout/gates/gate-list.ts";
 import { isRollbackRun, keepsVersions } from "../../rollout/model/purpose.ts";
 import { isFinal, lastOpenedWave, type Run, soakOf } from "../../rollout/model/run.ts";
@@ -137,14 +137,18 @@ function courseSite(
 ): CourseSite {
   const { bundle, digest, values } = run.target;
   const { assignedAt } = progress;
-  const item = itemOf(member.site, bundle);
+  const { item, sent } = siteState(member, bundle);
+  // When a window closes, a site may still start until it hears that the hub has withdrawn the
+  // version.
+  const isWithdrawing = progress.outcome === "deferred" && sent?.ended !== undefined;
+  const mayHaveBegun = assignedAt !== null || (isWithdrawing && !hasAcknowledged(member.site, sent));
   const hasVersion = keepsVersions(run) || (item?.digest === shortenDigest(digest) && item.values === values);
   const hasIt = hasVersion && item !== undefined && item.record >= valuesOfRunSince(run, { member, bundle });
   const isWaitingForOthers = progress.outcome === "deferred" && progress.code !== null && progress.code !== "rushed";
   return {
     labels: member.labels,
     // Neither a rollback run nor the first installation of a stable version waits for a window.
-    mayStartAtOnce: assignedAt !== null || hasIt || isRollbackRun(run) || (isStable && item === undefined),
+    mayStartAtOnce: mayHaveBegun || hasIt || isRollbackRun(run) || (isStable && item === undefined),
     mayBeAbsent:
       member.site.presence !== "online" ||
       holdOfBundle(member.site, bundle) !== null ||
@@ -154,7 +158,7 @@ function courseSite(
       (item?.objects?.healthy !== item?.objects?.total && assignedAt === null),
     // A site that has begun its update goes on during a freeze, and its soak counts.
     healthySince:
-      (hasIt ? healthySince(member.site, bundle, assignedAt) : undefined) ?? (assignedAt === null ? undefined : now),
+      (hasIt ? healthySince(member.site, bundle, assignedAt) : undefined) ?? (mayHaveBegun ? now : undefined),
   };
 }
 
