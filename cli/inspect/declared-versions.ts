@@ -29,14 +29,19 @@ export async function readDeclaredVariables(folder: string): Promise<DeclaredVar
   return new Map(entries);
 }
 
-/** Files that cannot be read are left out. The commands that need them report their errors. */
-export async function readDeclaredVersions(folder: string): Promise<DeclaredVersion[]> {
+/**
+ * Reads all bundles, or `only` these. Files that cannot be read are left out. The commands that
+ * need them report their errors.
+ */
+export async function readDeclaredVersions(folder: string, only?: ReadonlySet<string>): Promise<DeclaredVersion[]> {
+  const isWanted = (bundle: string): boolean => only?.has(bundle) ?? true;
   const ignored = new ErrorList();
   const versions: DeclaredVersion[] = [];
   let repository: Promise<Repository> | undefined;
   const ofRollout = async (file: string): Promise<void> => {
     const { spec } = await openRolloutOnce(await readText(join(folder, file)), file);
     const { bundle, version, sites } = spec;
+    if (!isWanted(bundle)) return;
     repository ??= openRepository(folder);
     const history = await readHistory(await repository, bundle);
     const manifest = history.versions.find((each) => each.manifest.version === version)?.manifest;
@@ -44,7 +49,7 @@ export async function readDeclaredVersions(folder: string): Promise<DeclaredVers
   };
   const ofSource = async (file: string): Promise<void> => {
     const { name, version, policy } = readBundleSource(await readText(join(folder, file)), file);
-    if (policy.remove !== true) versions.push({ name, version, ...policy });
+    if (isWanted(name) && policy.remove !== true) versions.push({ name, version, ...policy });
   };
   for (const name of await listFolder(join(folder, "rollouts")))
     if (name.endsWith(".yaml")) await ignored.attempt(() => ofRollout(`rollouts/${name}`), undefined);

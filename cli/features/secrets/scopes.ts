@@ -10,9 +10,10 @@ import type { Scopes } from "./values-file.ts";
  * that rollouts name. Without either, the last published version counts.
  */
 export async function readScopes(folder: string, bundles: Iterable<string>): Promise<Scopes> {
-  const declared = Map.groupBy(await readDeclaredVersions(folder), ({ name }) => name);
+  const wanted = new Set(bundles);
+  const declared = Map.groupBy(await readDeclaredVersions(folder, wanted), ({ name }) => name);
   const scopes = new Map<string, LabelSelector[]>();
-  for (const bundle of new Set(bundles)) {
+  for (const bundle of wanted) {
     const versions = declared.get(bundle) ?? (await lastPublished(folder, bundle));
     if (versions.length === 0) continue;
     scopes.set(
