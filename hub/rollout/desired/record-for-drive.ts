@@ -28,11 +28,12 @@ export function recordForDrive(
 ): { record: number; reverted: DriveEntry[] } {
   const { proven = [] } = facts.history.rollouts.get(rollout) ?? {};
   const entries = ownValue(member.site.onDrives, facts.bundle) ?? [];
+  const passed = kept ?? passedRecord(member, rollout, facts);
+  // A later run has not released the entry's values if it has left the sites an earlier record.
   const wasReleasedAgain = (entry: DriveEntry): boolean =>
-    kept === undefined && proven.some((run) => comesAfter(run, entry.run));
+    entry.record <= (passed ?? entry.record) && proven.some((run) => comesAfter(run, entry.run));
   const isGood = (entry: DriveEntry): boolean =>
     runOfEntry(entry, facts)?.revert === undefined || wasReleasedAgain(entry);
-  const passed = kept ?? passedRecord(member, rollout, facts);
   // With `back`, a site takes an older record too, which must not undo an unreported rotation.
   const good = Math.max(0, ...entries.filter(isGood).map(({ record }) => record));
   const getsNewest = lastMove?.reason === "admitted" && kept === undefined;

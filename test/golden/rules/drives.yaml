@@ -308,3 +308,9 @@
     - rule: A pin takes back the version of a site that the rotation has not reached
       when: north completes v2, c adopts its drive, c has a new secret, start north --records-only, c is pinned
       expect: { c gets by drive: v1#2 back }
+    - rule: A reverted password leaves the site, also after a later release and another reverted rotation
+      when: >-
+        north completes v2, each of ac has a new secret, start north --records-only, sites follow,
+        c adopts its drive without a report, revert north, sites follow, north completes v3,
+        each of ac has a new secret, start north --records-only, sites follow, revert north, sites follow
+      expect: { a runs: v3, c gets by drive: v3 back }
