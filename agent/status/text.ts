@@ -94,6 +94,7 @@ export function siteRows(status: Status): Row[] {
       held.leftSeconds === null ? "until it is released" : `ends in ${formatDuration(held.leftSeconds)} at the latest`;
     rows.push(["on hold", `${held.words}, for ${formatDuration(held.heldForSeconds)}; ${end}`]);
   }
+  if (status.suspended !== undefined) rows.push(["suspension", status.suspended]);
   if (status.owner?.approve === true) rows.push(["owner", "approves each update"]);
   for (const window of status.owner?.windows ?? [])
     rows.push(["window", `opens at "${window.cron}" in ${window.zone}, for ${window.for}`]);

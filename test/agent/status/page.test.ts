@@ -124,6 +124,12 @@ describe("the page", () => {
     expect(shownText("down")).not.toContain("running");
   });
 
+  it("names a suspension on the page and in the terminal, also if the headline is about something worse", () => {
+    const status = siteAt({ ...SCENES["cutOff"], suspended: "pos is suspended for 1 h" });
+    expect(renderPage(status)).toContain("pos is suspended for 1 h");
+    expect(statusText(status)).toContain("pos is suspended for 1 h");
+  });
+
   it("says after a rollback that the old version runs, and that the new one has failed", () => {
     expect(shownText("rolledBack")).toMatch(
       /pos 1.4.2 is running .* update 1.5.0 has failed here, and was rolled back/,
