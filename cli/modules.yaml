@@ -167,6 +167,7 @@ inspect:
   - ends-soon.ts
   - exclusive-sites.ts
   - field-changes.ts
+  - open-rollout.ts
   - outlast-hub.ts
   - planned-changes.ts
   - read-events.ts

@@ -10,9 +10,9 @@ import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { inOrderOfAfter } from "../../shared/repository/order-of-rollouts.ts";
 import { type BundleSource, readBundleSource } from "../build/bundle-source.ts";
 import { ErrorList } from "../build/error-list.ts";
-import { openRolloutOnce } from "../checkout/open-rollout.ts";
 import { rolloutFinder, rolloutsToRelease } from "../checkout/rollout-files.ts";
 import { findBlobs } from "../git/repository.ts";
+import { openRolloutOnce } from "../inspect/open-rollout.ts";
 import { readText } from "../sign/signed-files.ts";
 import { attempt, type Comparison, type OpenRollout, type SourceFolder } from "./comparison.ts";
 

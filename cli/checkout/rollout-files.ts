@@ -8,9 +8,9 @@ import type { BundleSource } from "../build/bundle-source.ts";
 import { readObjects, remembered } from "../git/git-session.ts";
 import { findBlobs } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
+import { openRolloutOnce } from "../inspect/open-rollout.ts";
 import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
 import type { Checkout } from "./checkout.ts";
-import { openRolloutOnce } from "./open-rollout.ts";
 
 /** A bundle's branch keeps at most this many versions, so older edits do not matter. */
 const SEARCHED_EDITS = 100;

@@ -8,10 +8,10 @@ import type { VariableDeclaration } from "../../shared/contract/documents/variab
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { ErrorList } from "../build/error-list.ts";
-import { openRolloutOnce } from "../checkout/open-rollout.ts";
 import { readHistory } from "../git/bundle-history.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import { readText } from "../sign/signed-files.ts";
+import { openRolloutOnce } from "./open-rollout.ts";
 
 /** `sites` is the selector of the rollout that names the version. A bundle.yaml has none. */
 export type DeclaredVersion = Pick<BundleManifest, "name" | "version" | "scope" | "variables" | "secretVariables"> & {

@@ -11,11 +11,7 @@ const HELD_SITE = `${FLEET}, c is held, north names v2 four-soaking, each of abd
 it.each([
   ["gets the version while nothing speaks against it", `${HELD_SITE}, c is released`, "v2"],
   ["waits while the version is suspect", `${HELD_SITE}, ${HARM}, c is released`, "nothing"],
-  [
-    "waits even if it has trouble of its own",
-    `${HELD_SITE}, ${HARM}, c falls ill, c is released`,
-    "nothing",
-  ],
+  ["waits even if it has trouble of its own", `${HELD_SITE}, ${HARM}, c falls ill, c is released`, "nothing"],
 ])("a site of the open wave %s", (_title, events, gets) => {
   expect(answer(fleetAfter(events), "c gets")).toBe(gets);
 });
