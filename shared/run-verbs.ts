@@ -17,17 +17,17 @@ export const RUN_PHASES = [
 export type RunPhase = (typeof RUN_PHASES)[number];
 
 /** In these phases, a run has not yet brought its version to all waves, and may still do so. */
-export const OPEN_PHASES: ReadonlySet<string> = new Set<RunPhase>(["planned", "preparing", "rolling", "paused"]);
+export const OPEN_PHASES: readonly RunPhase[] = ["planned", "preparing", "rolling", "paused"];
 
 export const VERBS = {
-  pause: ["planned", "preparing", "rolling", "paused"],
+  pause: OPEN_PHASES,
   resume: ["paused"],
   /** Approves the next wave. */
-  approve: ["planned", "preparing", "rolling", "paused"],
+  approve: OPEN_PHASES,
   /** Opens the next wave now, without waiting for its conditions. */
   promote: ["preparing", "rolling", "paused"],
   /** Takes one site out of the run. */
-  skip: ["planned", "preparing", "rolling", "paused"],
+  skip: OPEN_PHASES,
   /** Retries failed sites, and asks sites that were not ready to prepare again. */
   retry: ["preparing", "rolling", "paused", "completed"],
   /**
@@ -36,7 +36,7 @@ export const VERBS = {
    */
   revert: RUN_PHASES,
   /** Stops the run. Each site keeps the version that it has. */
-  abort: ["planned", "preparing", "rolling", "paused", "reverting"],
+  abort: [...OPEN_PHASES, "reverting"],
   /**
    * Starts a new run with the same version, after the last run has ended or a stop has paused it.
    */

@@ -3,10 +3,9 @@ import { matchesLabels } from "../../shared/contract/documents/label-selector.ts
 import type { Rollout } from "../../shared/contract/documents/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
-import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import type { PlanSite } from "../../shared/waves/plan.ts";
-import { remembered } from "../git/git-session.ts";
-import { readBytes } from "../sign/signed-files.ts";
+import { readText } from "../sign/signed-files.ts";
+import { openRolloutOnce } from "./open-rollout.ts";
 
 /**
  * Like the hub, a plan leaves out the sites of the exclusive rollouts next to the file at `path`.
@@ -32,9 +31,7 @@ export async function withExclusiveSites<Site extends PlanSite>(
 /** A file that is not a valid rollout must not keep people from planning another one. */
 async function readRollout(path: string): Promise<Rollout | null> {
   try {
-    const bytes = await readBytes(path);
-    // A plan reads all neighbours of each changed file.
-    return await remembered(["rollout", path, bytes.toString("latin1")], async () => openRolloutFile(bytes, path).spec);
+    return (await openRolloutOnce(await readText(path), path)).spec;
   } catch (error) {
     if (error instanceof AppError) return null;
     throw error;

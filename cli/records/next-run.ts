@@ -10,7 +10,7 @@ const NAMED_SITES = 10;
 
 /** Such a run brings the newest records itself, and the hub starts no other run beside it. */
 export function isUnderWay({ phase, verbs }: RunView): boolean {
-  return OPEN_PHASES.has(phase) && !verbs.includes("start");
+  return OPEN_PHASES.includes(phase) && !verbs.includes("start");
 }
 
 /** Each run lists all its sites, so the hub leaves out the runs that have ended. */

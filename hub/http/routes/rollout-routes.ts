@@ -45,7 +45,7 @@ const LIST = readRoute({
     const isWanted = (run: AnyRun) =>
       (rollout ?? run.rollout) === run.rollout &&
       (id ?? run.id) === run.id &&
-      (phase === "open" ? OPEN_PHASES.has(run.phase.kind) : (phase ?? run.phase.kind) === run.phase.kind);
+      (phase === "open" ? OPEN_PHASES.includes(run.phase.kind) : (phase ?? run.phase.kind) === run.phase.kind);
     const snapshot = last === undefined ? await hub.readWithArchived(isWanted) : hub.read();
     return rolloutList(snapshot, { commit, isWanted, last });
   },
