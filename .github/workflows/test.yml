@@ -39,7 +39,7 @@ jobs:
   release:
     if: inputs.release
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 360 # On two cores, `node` takes about three hours, and a deep leg about two.
     strategy:
       fail-fast: false
       matrix:
