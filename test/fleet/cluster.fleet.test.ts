@@ -112,7 +112,12 @@ test(
       deploy("1.1.0");
       await completed("pos-2");
       for (const site of sites) site.rest();
-      await until(() => sites.every(({ unconfirmed }) => unconfirmed === 0));
+      // The end of the run gives the sites new assignments, which they answer with more events.
+      await until(async () => {
+        const rows = await database.sql("SELECT site, frame FROM assignments", url);
+        const frames = new Map(rows.map(({ site, frame }) => [site, frame as Buffer]));
+        return sites.every((site) => site.holds(frames.get(site.id) ?? Buffer.of()) && site.unconfirmed === 0);
+      });
 
       expect(sites.flatMap(({ lost }) => lost)).toEqual([]);
       const rows = await database.sql("SELECT site, body FROM events WHERE site <> '' ORDER BY site, number", url);
