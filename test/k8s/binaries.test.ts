@@ -60,15 +60,15 @@ test("says what to install where the cache is empty and Go is missing", async ()
   await expect(findBinaries({ SKERRY_CACHE: folder })).rejects.toMatchObject({
     code: "config",
     message: "building Kubernetes needs Go",
-    fix: expect.stringContaining("install Go 1.26 or newer"),
+    fix: expect.stringContaining("install Go 1.27 or newer"),
   });
 });
 
 test("says so where the cache is empty and Go is too old", async () => {
-  await writeFile(path.join(folder, "go"), "#!/bin/sh\necho go1.25.4\n", { mode: 0o755 });
+  await writeFile(path.join(folder, "go"), "#!/bin/sh\necho go1.26.8\n", { mode: 0o755 });
   vi.stubEnv("PATH", `${folder}:${process.env["PATH"]}`);
   await expect(findBinaries({ SKERRY_CACHE: folder })).rejects.toMatchObject({
     code: "config",
-    message: "building Kubernetes needs Go 1.26, this is go1.25.4",
+    message: "building Kubernetes needs Go 1.27, this is go1.26.8",
   });
 });

@@ -122,7 +122,7 @@ export async function sourcesOf(module: string, dependency: string): Promise<str
 /** Throws `AppError` "config" unless a Go that can build the newest Kubernetes is on the path. */
 export async function requireGo(): Promise<void> {
   const fix =
-    "install Go 1.26 or newer (https://go.dev/dl), or point KUBEBUILDER_ASSETS at a folder with kube-apiserver, " +
+    "install Go 1.27 or newer (https://go.dev/dl), or point KUBEBUILDER_ASSETS at a folder with kube-apiserver, " +
     "etcd and kubectl, or SKERRY_TEST_KUBECONFIG at a cluster's kubeconfig";
   let version: string;
   try {
@@ -133,8 +133,8 @@ export async function requireGo(): Promise<void> {
     throw new AppError("config", `building Kubernetes needs Go`, { fix, cause });
   }
   const [, major, minor] = /^go(\d+)\.(\d+)/.exec(version) ?? [];
-  if (Number(major) > 1 || (Number(major) === 1 && Number(minor) >= 26)) return;
-  throw new AppError("config", `building Kubernetes needs Go 1.26, this is ${version}`, { fix });
+  if (Number(major) > 1 || (Number(major) === 1 && Number(minor) >= 27)) return;
+  throw new AppError("config", `building Kubernetes needs Go 1.27, this is ${version}`, { fix });
 }
 
 export function progress(line: string): void {
