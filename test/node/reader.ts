@@ -4,7 +4,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect } from "vitest";
-import { ISOLATED_ENV } from "../support/isolate-git.ts";
 import { CHECKOUT } from "./agent-image.ts";
 import { bashArguments } from "./first-shop.ts";
 import { CONTROL } from "./machine.ts";
@@ -46,7 +45,7 @@ export async function typeCommands(
   const own = commands
     .replace("skerry-agent install", `$& --image ${agentImage} --within 10m`)
     .replace("~/hub.log", "~/log/hub.log");
-  const env = { ...ISOLATED_ENV, HOME: folder, PATH: `${folder}/bin:${process.env["PATH"]}` };
+  const env = { HOME: folder, PATH: `${folder}/bin:${process.env["PATH"]}` };
   const args = bashArguments(`exec &> ~/log/guide.log\n${own}`, { git, hub: "198.18.1.1" });
   const isDone = await promisify(execFile)("bash", args, { cwd: folder, env }).then(Boolean, () => false);
   const output = readFileSync(join(folder, "log/guide.log"), "utf8");
