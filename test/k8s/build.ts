@@ -50,8 +50,8 @@ const run = promisify(execFile);
 
 /**
  * The path of a binary in the cache ($SKERRY_CACHE or ~/.cache/skerry). Go builds a missing one.
- * The folder of a module has a hash of its files in its name. Throws `AppError`: "config" where Go
- * is missing or too old, "unreachable" where the build fails.
+ * The folder of a module has a hash of its files and build flags in its name. Throws `AppError`:
+ * "config" where Go is missing or too old, "unreachable" where the build fails.
  */
 export async function cached(recipe: Recipe, environment: NodeJS.ProcessEnv): Promise<string> {
   const file = path.join(await folderOf(recipe, environment), recipe.name);
@@ -66,8 +66,17 @@ export function cacheFolder(environment: NodeJS.ProcessEnv): string {
   return environment["SKERRY_CACHE"] ?? path.join(os.homedir(), ".cache", "skerry");
 }
 
-async function folderOf({ module, stamp }: Recipe, environment: NodeJS.ProcessEnv): Promise<string> {
-  const hash = createHash("sha256").update(stamp);
+function flagsOf({ module, stamp }: Recipe): string[] {
+  // Inlining takes a third of the compiler's time. Kubernetes is busy enough to need it, and Flux
+  // needs it because a benchmark compares its speed.
+  const needsInlining = module.startsWith("kubernetes-") || module === "flux";
+  const gcflags = needsInlining ? "all=-dwarf=false" : "all=-dwarf=false -l";
+  return ["-trimpath", "-buildvcs=false", "-gcflags", gcflags, "-ldflags", `-s -w ${stamp}`];
+}
+
+async function folderOf(recipe: Recipe, environment: NodeJS.ProcessEnv): Promise<string> {
+  const { module } = recipe;
+  const hash = createHash("sha256").update(flagsOf(recipe).join(" "));
   const files = await readdir(path.join(GO_FOLDER, module));
   for (const file of files.toSorted()) hash.update(await readFile(path.join(GO_FOLDER, module, file))).update("\0");
   return path.join(cacheFolder(environment), `${module}-${hash.digest("hex").slice(0, 12)}`);
@@ -84,16 +93,11 @@ export async function exists(file: string): Promise<boolean> {
 async function build(recipe: Recipe, folder: string): Promise<void> {
   const cwd = path.join(GO_FOLDER, recipe.module);
   const unfinished = path.join(folder, `.${recipe.name}.${process.pid}`);
-  // Inlining takes a third of the compiler's time. Only Kubernetes is busy enough to need it.
-  const compiler = recipe.module.startsWith("kubernetes-") ? "all=-dwarf=false" : "all=-dwarf=false -l";
-  // Flux has the most code and the least work, so it is not optimized at all.
-  const gcflags = recipe.module === "flux" ? `${compiler} -N` : compiler;
-  const flags = ["-trimpath", "-buildvcs=false", "-gcflags", gcflags, "-ldflags", `-s -w ${recipe.stamp}`];
   await mkdir(folder, { recursive: true });
   progress(`building ${recipe.name} of ${recipe.module}, once`);
   const begin = performance.now();
   try {
-    await go(["build", ...flags, "-o", unfinished, recipe.package], cwd);
+    await go(["build", ...flagsOf(recipe), "-o", unfinished, recipe.package], cwd);
     await rename(unfinished, path.join(folder, recipe.name));
   } finally {
     await rm(unfinished, { force: true });
