@@ -13,6 +13,7 @@ import { type BenchResult, inLines } from "./figures.ts";
 import { firstApply } from "./first-apply.ts";
 import { firstSync } from "./first-sync.ts";
 import { FLEET_HELP, fleet } from "./fleet/bench.ts";
+import { fluxBench } from "./flux/bench.ts";
 import { fuzzVerify } from "./fuzz-verify.ts";
 import { gitIdle } from "./git-idle.ts";
 import { gitPacks } from "./git-packs.ts";
@@ -56,6 +57,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   "git-packs": gitPacks,
   apply,
   "first-apply": firstApply,
+  flux: fluxBench,
   noop,
   shop,
   drift,

@@ -7,11 +7,12 @@ import { freePort } from "../../support/free-port.ts";
 import { cached, sourcesOf } from "../build.ts";
 import { Processes } from "../processes.ts";
 
+/** Returns the ids of the controllers' processes. */
 export async function startFlux(
   kubeconfig: string,
   sh: (script: string) => Promise<string>,
   undo: Undo,
-): Promise<void> {
+): Promise<number[]> {
   const folder = mkdtempSync(join(tmpdir(), "skerry-flux-"));
   const processes = new Processes(folder, false);
   undo.add(() => processes.stop());
@@ -36,4 +37,5 @@ export async function startFlux(
     return [`--storage-path=${storage}`, `--storage-addr=${address}`, `--storage-adv-addr=${address}`];
   });
   await start("kustomize-controller", async () => ["--requeue-dependency=1s"]);
+  return processes.running.map(({ pid }) => pid);
 }

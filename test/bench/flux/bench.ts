@@ -1,0 +1,128 @@
+import { setTimeout } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { ask } from "../../lab/demo/cluster.ts";
+import { until } from "../../lab/demo/stage.ts";
+import { Undo } from "../../lab/demo/undo.ts";
+import { isolateGit } from "../../support/isolate-git.ts";
+import { type BenchResult, type Figure, figureOf, machine, percentile } from "../figures.ts";
+import { manyObjects, pathOf } from "../forty.ts";
+import { includes } from "../includes.ts";
+import { cpuOf, cpuOfEndedChildren } from "../processor-time.ts";
+import { childrenOf, memoryOf } from "../solo-site.ts";
+import { PATIENCE_MS, type Reconciler } from "./reconciler.ts";
+import { withAgent } from "./with-agent.ts";
+import { withFlux } from "./with-flux.ts";
+
+const FIRST = manyObjects(500);
+const CONFIG_MAP = FIRST.find(({ kind }) => kind === "ConfigMap") as KubeObject;
+const CHANGED: KubeObject = { ...CONFIG_MAP, data: { greeting: "good morning" } };
+const SECOND = FIRST.map((object) => (object === CONFIG_MAP ? CHANGED : object));
+
+/** Work that follows a step, such as a garbage collection, is over after this time. */
+const SETTLE_MS = 15_000;
+
+interface Cost {
+  processorMs: number;
+  elapsedMs: number;
+  memoryAfter: number;
+}
+
+interface Sample {
+  firstApply: Cost;
+  update: Cost;
+  drift: Cost;
+  rest: Cost;
+}
+
+interface Contestant {
+  reconciler: Reconciler;
+  steps: Omit<Sample, "rest">;
+}
+
+/**
+ * Gives the agent and Flux the same work, each on a new Kubernetes. They take turns at the steps,
+ * and then all runs rest at the same time.
+ */
+export async function fluxBench(args: string[]): Promise<BenchResult> {
+  const options = { runs: { type: "string", default: "3" }, minutes: { type: "string", default: "10" } } as const;
+  const { values } = parseArgs({ args, options });
+  const runs = Number(values.runs);
+  const minutes = Number(values.minutes);
+  isolateGit();
+  const before = machine();
+  const undo = new Undo();
+  try {
+    const agents: Contestant[] = [];
+    const fluxes: Contestant[] = [];
+    for (let run = 0; run < runs; run += 1) {
+      agents.push(await runSteps(await withAgent(undo)));
+      fluxes.push(await runSteps(await withFlux(undo)));
+    }
+    const rest = async ({ reconciler, steps }: Contestant): Promise<Sample> => {
+      return { ...steps, rest: await costOf(reconciler, () => setTimeout(minutes * 60_000)) };
+    };
+    const [own, peer] = await Promise.all([Promise.all(agents.map(rest)), Promise.all(fluxes.map(rest))]);
+    return { name: "flux", machine: before, runs, figures: figuresOf(own, peer, minutes) };
+  } finally {
+    await undo.all();
+  }
+}
+
+async function runSteps(reconciler: Reconciler): Promise<Contestant> {
+  await settle(reconciler);
+  const firstApply = await costOf(reconciler, () => reconciler.release(FIRST));
+  const update = await costOf(reconciler, () => reconciler.release(SECOND));
+  if (!(await hasChange(reconciler))) throw new Error("the update was reported, but the cluster does not have it");
+  const drift = await costOf(reconciler, () => correctEdit(reconciler));
+  return { reconciler, steps: { firstApply, update, drift } };
+}
+
+async function correctEdit(reconciler: Reconciler): Promise<void> {
+  const { status } = await ask(reconciler.cluster, "PATCH", pathOf(CHANGED), { data: { greeting: "edited" } });
+  if (status !== 200) throw new Error(`the edit was answered with ${status}`);
+  await reconciler.announceDrift();
+  await until("the edit is corrected", PATIENCE_MS, () => hasChange(reconciler));
+}
+
+async function hasChange({ cluster }: Reconciler): Promise<boolean> {
+  const { body } = await ask(cluster, "GET", pathOf(CHANGED));
+  return includes(body as KubeObject, CHANGED);
+}
+
+async function costOf(reconciler: Reconciler, work: () => Promise<void>): Promise<Cost> {
+  const sum = (read: (pid: number) => number): number => reconciler.pids.reduce((total, pid) => total + read(pid), 0);
+  const spentMs = (): number => sum(cpuOf) + sum(cpuOfEndedChildren);
+  const beforeMs = spentMs();
+  const started = performance.now();
+  await work();
+  const elapsedMs = performance.now() - started;
+  await settle(reconciler);
+  return { processorMs: spentMs() - beforeMs, elapsedMs, memoryAfter: sum((pid) => memoryOf(pid).now) };
+}
+
+/** The time of a child process is counted only after it has ended. */
+async function settle({ pids }: Reconciler): Promise<void> {
+  await setTimeout(SETTLE_MS);
+  await until("all child processes have ended", PATIENCE_MS, async () => pids.flatMap(childrenOf).length === 0);
+}
+
+function figuresOf(own: readonly Sample[], peer: readonly Sample[], minutes: number): Figure[] {
+  const figure = (name: string, step: keyof Sample, key: keyof Cost): Figure => {
+    const valuesOf = (samples: readonly Sample[]): number[] => samples.map((sample) => sample[step][key]);
+    const value = percentile(valuesOf(peer), 0.5);
+    const against = { peer: { name: "Flux", value }, goal: { of: "median", atMost: value } } as const;
+    return figureOf(name, key === "memoryAfter" ? "MB" : "ms", valuesOf(own), against);
+  };
+  return [
+    figure(`processor time of the first apply of ${FIRST.length} objects`, "firstApply", "processorMs"),
+    figure("  time until they are reported as healthy", "firstApply", "elapsedMs"),
+    figure("  memory afterwards", "firstApply", "memoryAfter"),
+    figure("processor time of an update of one line", "update", "processorMs"),
+    figure("  time until it is reported as healthy", "update", "elapsedMs"),
+    figure("processor time to correct one edit", "drift", "processorMs"),
+    figure("  time until it is corrected, if Flux is told at once", "drift", "elapsedMs"),
+    figure(`processor time in ${minutes} minutes at rest`, "rest", "processorMs"),
+    figure("  memory afterwards", "rest", "memoryAfter"),
+  ];
+}
