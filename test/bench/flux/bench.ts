@@ -21,6 +21,8 @@ const SECOND = FIRST.map((object) => (object === CONFIG_MAP ? CHANGED : object))
 
 /** Work that follows a step, such as a garbage collection, is over after this time. */
 const SETTLE_MS = 15_000;
+/** Flux reconciles once in this time. */
+const REST_MINUTES = 10;
 
 interface Cost {
   processorMs: number;
@@ -32,50 +34,78 @@ interface Sample {
   firstApply: Cost;
   update: Cost;
   drift: Cost;
-  rest: Cost;
 }
 
-interface Contestant {
-  reconciler: Reconciler;
-  steps: Omit<Sample, "rest">;
-}
+type Start = (undo: Undo) => Promise<Reconciler>;
 
 /**
- * Gives the agent and Flux the same work, each on a new Kubernetes. They take turns at the steps,
- * and then all runs rest at the same time.
+ * Gives the agent and Flux the same work in turns. Each run has a new Kubernetes, and nothing else
+ * runs next to it. The time at rest is measured only once, because it is long.
  */
 export async function fluxBench(args: string[]): Promise<BenchResult> {
-  const options = { runs: { type: "string", default: "3" }, minutes: { type: "string", default: "10" } } as const;
-  const { values } = parseArgs({ args, options });
+  const { values } = parseArgs({ args, options: { runs: { type: "string", default: "3" } } });
   const runs = Number(values.runs);
-  const minutes = Number(values.minutes);
   isolateGit();
   const before = machine();
+  const own: Sample[] = [];
+  const peer: Sample[] = [];
+  for (let run = 0; run < runs; run += 1) {
+    own.push(await sampleOf(withAgent));
+    peer.push(await sampleOf(withFlux));
+  }
+  const figures = [...figuresOfSteps(own, peer), ...(await figuresAtRest())];
+  return { name: "flux", machine: before, runs, figures };
+}
+
+async function sampleOf(start: Start): Promise<Sample> {
   const undo = new Undo();
   try {
-    const agents: Contestant[] = [];
-    const fluxes: Contestant[] = [];
-    for (let run = 0; run < runs; run += 1) {
-      agents.push(await runSteps(await withAgent(undo)));
-      fluxes.push(await runSteps(await withFlux(undo)));
-    }
-    const rest = async ({ reconciler, steps }: Contestant): Promise<Sample> => {
-      return { ...steps, rest: await costOf(reconciler, () => setTimeout(minutes * 60_000)) };
-    };
-    const [own, peer] = await Promise.all([Promise.all(agents.map(rest)), Promise.all(fluxes.map(rest))]);
-    return { name: "flux", machine: before, runs, figures: figuresOf(own, peer, minutes) };
+    const reconciler = await start(undo);
+    await settle(reconciler);
+    const firstApply = await costOf(reconciler, () => reconciler.release(FIRST));
+    const update = await costOf(reconciler, () => reconciler.release(SECOND));
+    if (!(await hasChange(reconciler))) throw new Error("the update was reported, but the cluster does not have it");
+    const drift = await costOf(reconciler, () => correctEdit(reconciler));
+    return { firstApply, update, drift };
   } finally {
     await undo.all();
   }
 }
 
-async function runSteps(reconciler: Reconciler): Promise<Contestant> {
-  await settle(reconciler);
-  const firstApply = await costOf(reconciler, () => reconciler.release(FIRST));
-  const update = await costOf(reconciler, () => reconciler.release(SECOND));
-  if (!(await hasChange(reconciler))) throw new Error("the update was reported, but the cluster does not have it");
-  const drift = await costOf(reconciler, () => correctEdit(reconciler));
-  return { reconciler, steps: { firstApply, update, drift } };
+function figuresOfSteps(own: readonly Sample[], peer: readonly Sample[]): Figure[] {
+  const figure = (name: string, step: keyof Sample, key: keyof Cost): Figure => {
+    const costsOf = (samples: readonly Sample[]): Cost[] => samples.map((sample) => sample[step]);
+    return againstFlux(name, key, costsOf(own), costsOf(peer));
+  };
+  return [
+    figure(`processor time of the first apply of ${FIRST.length} objects`, "firstApply", "processorMs"),
+    figure("  time until they are reported as healthy", "firstApply", "elapsedMs"),
+    figure("  memory afterwards", "firstApply", "memoryAfter"),
+    figure("processor time of an update of one line", "update", "processorMs"),
+    figure("  time until it is reported as healthy", "update", "elapsedMs"),
+    figure("processor time to correct one edit", "drift", "processorMs"),
+    figure("  time until it is corrected, if Flux is told at once", "drift", "elapsedMs"),
+  ];
+}
+
+async function figuresAtRest(): Promise<Figure[]> {
+  const undo = new Undo();
+  try {
+    const agent = await withAgent(undo);
+    const flux = await withFlux(undo);
+    for (const reconciler of [agent, flux]) {
+      await reconciler.release(FIRST);
+      await settle(reconciler);
+    }
+    const rest = (): Promise<void> => setTimeout(REST_MINUTES * 60_000);
+    const [own, peer] = await Promise.all([costOf(agent, rest), costOf(flux, rest)]);
+    return [
+      againstFlux(`processor time in ${REST_MINUTES} minutes at rest`, "processorMs", [own], [peer]),
+      againstFlux("  memory afterwards", "memoryAfter", [own], [peer]),
+    ];
+  } finally {
+    await undo.all();
+  }
 }
 
 async function correctEdit(reconciler: Reconciler): Promise<void> {
@@ -107,22 +137,9 @@ async function settle({ pids }: Reconciler): Promise<void> {
   await until("all child processes have ended", PATIENCE_MS, async () => pids.flatMap(childrenOf).length === 0);
 }
 
-function figuresOf(own: readonly Sample[], peer: readonly Sample[], minutes: number): Figure[] {
-  const figure = (name: string, step: keyof Sample, key: keyof Cost): Figure => {
-    const valuesOf = (samples: readonly Sample[]): number[] => samples.map((sample) => sample[step][key]);
-    const value = percentile(valuesOf(peer), 0.5);
-    const against = { peer: { name: "Flux", value }, goal: { of: "median", atMost: value } } as const;
-    return figureOf(name, key === "memoryAfter" ? "MB" : "ms", valuesOf(own), against);
-  };
-  return [
-    figure(`processor time of the first apply of ${FIRST.length} objects`, "firstApply", "processorMs"),
-    figure("  time until they are reported as healthy", "firstApply", "elapsedMs"),
-    figure("  memory afterwards", "firstApply", "memoryAfter"),
-    figure("processor time of an update of one line", "update", "processorMs"),
-    figure("  time until it is reported as healthy", "update", "elapsedMs"),
-    figure("processor time to correct one edit", "drift", "processorMs"),
-    figure("  time until it is corrected, if Flux is told at once", "drift", "elapsedMs"),
-    figure(`processor time in ${minutes} minutes at rest`, "rest", "processorMs"),
-    figure("  memory afterwards", "rest", "memoryAfter"),
-  ];
+function againstFlux(name: string, key: keyof Cost, own: readonly Cost[], peer: readonly Cost[]): Figure {
+  const valuesOf = (costs: readonly Cost[]): number[] => costs.map((cost) => cost[key]);
+  const value = percentile(valuesOf(peer), 0.5);
+  const against = { peer: { name: "Flux", value }, goal: { of: "median", atMost: value } } as const;
+  return figureOf(name, key === "memoryAfter" ? "MB" : "ms", valuesOf(own), against);
 }
