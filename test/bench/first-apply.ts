@@ -9,8 +9,7 @@ import { releasedPrograms } from "../support/released-programs.ts";
 import { TREE } from "./checkout.ts";
 import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";
 import { manyObjects } from "./forty.ts";
-import { cpuOf, cpuOfEndedChildren } from "./processor-time.ts";
-import { childrenOf, memoryOf, soloSite } from "./solo-site.ts";
+import { childrenOf, cpuWithChildren, memoryOf, soloSite } from "./solo-site.ts";
 
 const PEER = "0.12.0";
 const OBJECTS = 500;
@@ -66,13 +65,12 @@ async function sampleOf(programs: string, where: string): Promise<Sample> {
     undo.add(() => site.stop());
     const { pid } = site.start(join(programs, "skerry-agent.js"));
     await until("the agent is at rest", 120_000, async () => site.reports.length > 0 && childrenOf(pid).length === 0);
-    const spentMs = (): number => cpuOf(pid) + cpuOfEndedChildren(pid);
-    const beforeMs = spentMs();
+    const beforeMs = cpuWithChildren(pid);
     const digest = site.publish({ seq: 1, objects: manyObjects(OBJECTS), deadline: "300s" });
     await site.assign(digest, 1, { reportEvery: "60s" });
     await until("the version is committed", 300_000, async () => site.item()?.state === "committed");
     await setTimeout(REST_MS);
-    return { ms: spentMs() - beforeMs, memoryAtRest: memoryOf(pid).now };
+    return { ms: cpuWithChildren(pid) - beforeMs, memoryAtRest: memoryOf(pid).now };
   } finally {
     await undo.all();
   }

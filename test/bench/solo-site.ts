@@ -18,6 +18,7 @@ import { commitToMirror } from "../lab/mirror/folder.ts";
 import { startStaticServer } from "../lab/mirror/server.ts";
 import { soloHub } from "../lab/solo/hub.ts";
 import { filesOfBundle, keys, signedBundle, signedFiles, signedRoot, signedSite } from "../support/fleet.ts";
+import { cpuOf, cpuOfEndedChildren } from "./processor-time.ts";
 
 const DIST = join(import.meta.dirname, "../../dist");
 const SOURCES = { git: gitServerSource, mirror: mirrorSource, folder: folderSource };
@@ -247,4 +248,9 @@ export function childrenOf(pid: number): number[] {
   const lists = globSync(`/proc/${pid}/task/*/children`).map((file) => readFileSync(file, "utf8"));
   if (lists.length === 0) throw new Error(`the kernel does not list the children of process ${pid}`);
   return (lists.join(" ").match(/\d+/g) ?? []).map(Number);
+}
+
+/** Returns the processor time of a process and of its running and ended children, in ms. */
+export function cpuWithChildren(pid: number): number {
+  return childrenOf(pid).reduce((sum, child) => sum + cpuOf(child), cpuOf(pid) + cpuOfEndedChildren(pid));
 }

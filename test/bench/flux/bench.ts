@@ -5,12 +5,12 @@ import { ask } from "../../lab/demo/cluster.ts";
 import { until } from "../../lab/demo/stage.ts";
 import { Undo } from "../../lab/demo/undo.ts";
 import { isolateGit } from "../../support/isolate-git.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 import { type BenchResult, type Figure, figureOf, machine, percentile } from "../figures.ts";
 import { manyObjects, pathOf } from "../forty.ts";
 import { includes } from "../includes.ts";
-import { cpuOf, cpuOfEndedChildren } from "../processor-time.ts";
-import { childrenOf, memoryOf } from "../solo-site.ts";
-import { PATIENCE_MS, type Reconciler } from "./reconciler.ts";
+import { childrenOf, cpuWithChildren, memoryOf } from "../solo-site.ts";
+import type { Reconciler } from "./reconciler.ts";
 import { withAgent } from "./with-agent.ts";
 import { withFlux } from "./with-flux.ts";
 
@@ -122,16 +122,15 @@ async function hasChange({ cluster }: Reconciler): Promise<boolean> {
 
 async function costOf(reconciler: Reconciler, work: () => Promise<void>): Promise<Cost> {
   const sum = (read: (pid: number) => number): number => reconciler.pids.reduce((total, pid) => total + read(pid), 0);
-  const spentMs = (): number => sum(cpuOf) + sum(cpuOfEndedChildren);
-  const beforeMs = spentMs();
+  const beforeMs = sum(cpuWithChildren);
   const started = performance.now();
   await work();
   const elapsedMs = performance.now() - started;
   await settle(reconciler);
-  return { processorMs: spentMs() - beforeMs, elapsedMs, memoryAfter: sum((pid) => memoryOf(pid).now) };
+  return { processorMs: sum(cpuWithChildren) - beforeMs, elapsedMs, memoryAfter: sum((pid) => memoryOf(pid).now) };
 }
 
-/** The time of a child process is counted only after it has ended. */
+/** Waits until a step has no more work left, so that none of it counts for the next step. */
 async function settle({ pids }: Reconciler): Promise<void> {
   await setTimeout(SETTLE_MS);
   await until("all child processes have ended", PATIENCE_MS, async () => pids.flatMap(childrenOf).length === 0);

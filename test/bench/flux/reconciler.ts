@@ -11,5 +11,3 @@ export interface Reconciler {
   /** Starts a reconciliation, if the reconciler does not notice changes in the cluster itself. */
   announceDrift(): Promise<void>;
 }
-
-export const PATIENCE_MS = 300_000;

@@ -3,8 +3,9 @@ import type { Cluster } from "../../lab/demo/cluster.ts";
 import { realClusters } from "../../lab/demo/clusters.ts";
 import { until } from "../../lab/demo/stage.ts";
 import type { Undo } from "../../lab/demo/undo.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 import { soloSite } from "../solo-site.ts";
-import { PATIENCE_MS, type Reconciler } from "./reconciler.ts";
+import type { Reconciler } from "./reconciler.ts";
 
 /** Starts an agent with the default poll interval. */
 export async function withAgent(undo: Undo): Promise<Reconciler> {

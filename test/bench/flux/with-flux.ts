@@ -13,7 +13,7 @@ import type { Undo } from "../../lab/demo/undo.ts";
 import { commitFiles, createRepository } from "../../lab/git/repository.ts";
 import { startGitServer } from "../../lab/git/server.ts";
 import { waitUntil } from "../../support/wait.ts";
-import { PATIENCE_MS, type Reconciler } from "./reconciler.ts";
+import type { Reconciler } from "./reconciler.ts";
 
 const SOURCE = "/apis/source.toolkit.fluxcd.io/v1/namespaces/flux-system/gitrepositories/shop";
 const KUSTOMIZATION = "/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations/shop";
@@ -55,7 +55,7 @@ export async function withFlux(undo: Undo): Promise<Reconciler> {
     const head = await sh("git -C shop.git rev-parse main");
     const isApplied = async (): Promise<boolean> => (await appliedRevision(cluster)) === `main@sha1:${head.trim()}`;
     // More frequent requests would take processor time away from Flux.
-    await waitUntil(isApplied, "Flux has applied the commit", { withinMs: PATIENCE_MS, everyMs: 200 });
+    await waitUntil(isApplied, "Flux has applied the commit", { everyMs: 200 });
   };
 
   await sh("kubectl create namespace flux-system");

@@ -6,11 +6,11 @@ import { PostgresServer } from "../../contract/store/postgres-server.ts";
 import { releaseOf } from "../../lab/demo/retailer.ts";
 import { type RunningFleet, savedFleet } from "../../lab/demo/simulated-fleet.ts";
 import { Undo } from "../../lab/demo/undo.ts";
-import { cpuOf, cpuOfEndedChildren, processorMs } from "../processor-time.ts";
+import { processorMs } from "../processor-time.ts";
 import { BUNDLE, type Desk, openDesk } from "../retailer/desk.ts";
 import { atRest, get, releaseToAll, restart, upgrade, usePostgres } from "../retailer/hub-work.ts";
 import { firstScreenBytes, pagesOf } from "../retailer/pages.ts";
-import { childrenOf } from "../solo-site.ts";
+import { cpuWithChildren } from "../solo-site.ts";
 import { USUAL } from "./grown-fleet.ts";
 
 /** Has the processor time of each piece of work, in ms. */
@@ -36,8 +36,9 @@ export async function timeFleet({ folder, factor, programs, hasPostgres }: Fleet
     const desk = await openDesk(fleet, { SKERRY_TOKEN: token });
     if (postgres !== null) await usePostgres(fleet, postgres);
     await restart(fleet, online);
-    const spentMs = (): number => withChildren(fleet.hub.pid()) + (postgres === null ? 0 : withChildren(postgres.pid));
-    const times: Times = new Map([["the hub's start", withChildren(fleet.hub.pid())]]);
+    const spentMs = (): number =>
+      cpuWithChildren(fleet.hub.pid()) + (postgres === null ? 0 : cpuWithChildren(postgres.pid));
+    const times: Times = new Map([["the hub's start", cpuWithChildren(fleet.hub.pid())]]);
     const rows = [
       ...(hasPostgres ? [] : repositoryWork(fleet, desk, factor)),
       ...hubWork(fleet, desk, token),
@@ -57,10 +58,6 @@ async function createToken({ hub }: RunningFleet): Promise<string> {
   const args = ["token", "create", "--config", hub.configFile, "--name", "ada", "--role", "admin"];
   const { stdout } = await promisify(execFile)(process.execPath, [join(hub.programs, "skerry-hub.js"), ...args]);
   return stdout.trim();
-}
-
-function withChildren(pid: number): number {
-  return childrenOf(pid).reduce((sum, child) => sum + cpuOf(child), cpuOf(pid) + cpuOfEndedChildren(pid));
 }
 
 function hubWork(fleet: RunningFleet, desk: Desk, token: string): [string, Work][] {
