@@ -1,12 +1,12 @@
 import type { RunStatus, SiteSample } from "../../shared/contract/api/run-status.ts";
 import type { SiteOutcome } from "../../shared/contract/documents/rollout.ts";
-import { type Blocker, isPausing, isStop } from "../rollout/facts/blockers.ts";
+import { type Blocker, isStop } from "../rollout/facts/blockers.ts";
 import { allOf, sampleOf } from "../rollout/model/reason.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { NEVER_COUNTED, type SiteProgress, UNAVAILABLE } from "../rollout/model/site-progress.ts";
 import { apiReason, apiStatus, reasonOfPause } from "../rollout/status/api-status.ts";
 import type { OwnSites, OwnView } from "../rollout/status/reason-row.ts";
-import { limitReason, reasonOf } from "../rollout/status/reasons.ts";
+import { limitReason } from "../rollout/status/reasons.ts";
 import type { RunOutlook } from "../rollout/status/run-status.ts";
 
 export interface StatusLimits extends Pick<OwnView, "seesSite" | "seesBundle" | "seesRollout" | "seesWholeBundle"> {
@@ -42,8 +42,8 @@ function limitEnd(status: RunStatus, blockers: readonly Blocker[], own: OwnView,
   const sites = own.part(null) && countSites(run, null);
   if (status.kind === "completed") {
     const { excused: _, ...rest } = status;
-    const stop = status.stopped && blockers.filter(isPausing).find(isStop);
-    const stopped = stop && { stopped: apiReason(limitReason(reasonOf(stop), own)) };
+    const stop = status.stopped && blockers.find(isStop);
+    const stopped = stop && { stopped: apiReason(limitReason(stop.reason, own)) };
     if (sites === null) return { ...rest, ...stopped };
     const healthy = sites.of("succeeded").count;
     const behind = sites.where(({ outcome }) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));

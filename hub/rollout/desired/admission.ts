@@ -149,8 +149,8 @@ function checkNotBlocked({ owner: { run, blockers: all }, site, isFirstInstall }
   return isBlocked || run.stage.kind === "planned" ? { reason: "blocked" } : null;
 }
 
-function isForLackOfSites(blocker: Blocker): boolean {
-  return blocker.kind === "gate" && blocker.verdict.kind === "no-sites";
+function isForLackOfSites({ reason }: Blocker): boolean {
+  return reason.kind === "no-sites";
 }
 
 function checkNotGivenUp({ progress, isAskedAgain }: Applicant): Wait | null {

@@ -11,34 +11,37 @@ import {
   isStopped,
   isUnderWay,
   type Pause,
-  type PauseCause,
   type Run,
   rulesOf,
   type SiteRules,
   servesOnlyLateSites,
 } from "../model/run.ts";
 import type { SeenRollout } from "../model/seen-rollout.ts";
+import { isPause, reasonOf } from "../status/reasons.ts";
 import { describeStop } from "../status/run-status.ts";
 import { completedAt, type History, stopsOf } from "./history.ts";
 import { comesAfter } from "./lineage.ts";
 
-/** A blocker is a reason why a run may not give its version to further sites. */
-export type Blocker = PausingBlocker | WaitingBlocker;
-
 /**
- * These blockers show the run as paused. `resume` ends the blockers of the first kind that the run
- * has, and `crashes` together with a pause for failures, but never `stopped` or `mirror`.
+ * A blocker is a reason why a run may not give its version to further sites. `resume` ends the
+ * blockers of the first kind that the run has, and `crashes` together with a pause for failures,
+ * but never `stopped` or `mirror`.
  */
-export type PausingBlocker = PauseCause & {
+export interface Blocker {
+  /** This is the kind of the reason, except that all pauses of gates share the kind `gate`. */
+  kind: Pause["kind"] | ReasonOfFleet["kind"];
   /** The id stays the same for as long as the blocker lasts. */
   id: string;
-};
+  reason: Reason;
+}
 
-/** These blockers delay a run that has not begun. The run will begin without a person's help. */
-export interface WaitingBlocker {
-  kind: "after" | "queued";
-  id: string;
-  reason: Reason<"after" | "queued">;
+/** A run does not store these reasons. They follow from the files, the fleet and other runs. */
+type ReasonOfFleet = Reason<
+  "fleet" | "freeze" | "file" | "mirror" | "elsewhere" | "stopped" | "staging" | "after" | "queued"
+>;
+
+function blockerWithId(id: string, reason: ReasonOfFleet): Blocker {
+  return { kind: reason.kind, id, reason };
 }
 
 export interface BlockerFacts {
@@ -99,8 +102,9 @@ export function isOfMirror({ kind }: Blocker): boolean {
   return kind === "mirror";
 }
 
-export function isPausing(blocker: Blocker): blocker is PausingBlocker {
-  return blocker.kind !== "after" && blocker.kind !== "queued";
+/** The other blockers only delay a run that has not begun, and end without a person's help. */
+export function isPausing({ reason }: Blocker): boolean {
+  return isPause(reason);
 }
 
 /** Returns true if `resume` can end the blocker. */
@@ -135,19 +139,22 @@ export function waitsForOtherRollout({ failedIn = [], passes }: Run): boolean {
 /** The message names no rollout, because people with limited roles see it. */
 function failuresElsewhere({ failedIn = [], target: { bundle, version } }: Run): Blocker[] {
   if (failedIn.length === 0) return [];
-  return [{ kind: "elsewhere", id: FAILED_ELSEWHERE, message: `${bundle} ${version} has failed in another rollout` }];
+  const message = `${bundle} ${version} has failed in another rollout`;
+  return [blockerWithId(FAILED_ELSEWHERE, { kind: "elsewhere", ...WHOLE_RUN, message })];
 }
 
 function storedPauses(pauses: readonly Pause[], kind: Pause["kind"]): Blocker[] {
-  return pauses.filter((pause) => pause.kind === kind).map((pause, index) => ({ ...pause, id: `${kind} ${index}` }));
+  return pauses
+    .filter((pause) => pause.kind === kind)
+    .map((pause, index) => ({ kind, id: `${kind} ${index}`, reason: reasonOf(pause) }));
 }
 
 /** An emergency run ignores freezes, because it has to wait for its approvals anyway. */
-export function pausesOfFleet({ lane }: SiteRules, entries: readonly PauseEntry[]): PausingBlocker[] {
+export function pausesOfFleet({ lane }: SiteRules, entries: readonly PauseEntry[]): Blocker[] {
   const ofKind = (kind: "fleet" | "freeze") =>
     entries
       .filter(({ isFreeze = false }) => isFreeze === (kind === "freeze"))
-      .map(({ who, reason }): PausingBlocker => ({ kind, id: `${kind} ${who} ${reason}`, who, reason }));
+      .map(({ who, reason }) => blockerWithId(`${kind} ${who} ${reason}`, { kind, ...WHOLE_RUN, who, reason }));
   return [...ofKind("fleet"), ...(lane === "emergency" ? [] : ofKind("freeze"))];
 }
 
@@ -168,7 +175,7 @@ function invalidFile(run: Run, { files }: BlockerFacts): Blocker[] {
   const file = files.get(rollout);
   const message = file?.sha256 === null ? `rollouts/${rollout}.yaml was deleted` : (file?.refused ?? null);
   if (message === null || stage.kind === "completed" || !hasSafeguard(run, "validFile")) return [];
-  return [{ kind: "file", id: `file ${file?.commit} ${file?.sha256}`, message }];
+  return [blockerWithId(`file ${file?.commit} ${file?.sha256}`, { kind: "file", ...WHOLE_RUN, message })];
 }
 
 /**
@@ -185,8 +192,7 @@ function precedingRollouts(waiting: Run, { history, now }: BlockerFacts): Blocke
         durationMs(soak) / 1000,
       ];
       if (forSeconds !== null && forSeconds >= soakSeconds) return [];
-      const reason = { kind: "after", ...WHOLE_RUN, rollout, forSeconds, soakSeconds } as const;
-      return [{ kind: "after", id: `after ${rollout}`, reason }];
+      return [blockerWithId(`after ${rollout}`, { kind: "after", ...WHOLE_RUN, rollout, forSeconds, soakSeconds })];
     }
     // If the values are the same too, `stoppedVersion` already blocks the run.
     const stop = (at === undefined ? [...history.stops.values()].flat() : []).find(
@@ -194,7 +200,8 @@ function precedingRollouts(waiting: Run, { history, now }: BlockerFacts): Blocke
         run.rollout === rollout && digest === target.digest && values !== target.values,
     );
     if (stop === undefined) return [];
-    return [{ kind: "staging", id: `staging ${stop.id}`, rollout, message: `it has reverted ${target.version}` }];
+    const message = `it has reverted ${target.version}`;
+    return [blockerWithId(`staging ${stop.id}`, { kind: "staging", ...WHOLE_RUN, rollout, message })];
   });
 }
 
@@ -207,15 +214,15 @@ function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
   const [stop] = hasSafeguard(run, "stops") ? stopsOf(history, versionKey(run.target), run.rollout, ...preceding) : [];
   const stopped = isStopped(run) ? run : stop && { ...stop.run, target: stop.target };
   if (stopped === undefined) return [];
-  return [{ kind: "stopped", id: `stopped ${stopped.id}`, rollout: stopped.rollout, message: describeStop(stopped) }];
+  const { id, rollout } = stopped;
+  return [blockerWithId(`stopped ${id}`, { kind: "stopped", ...WHOLE_RUN, rollout, message: describeStop(stopped) })];
 }
 
 function unavailableVersion(run: Run, { unavailable }: BlockerFacts): Blocker[] {
   const { bundle, version, digest } = run.target;
   if (!hasSafeguard(run, "mirror") || unavailable?.has(digest) !== true) return [];
-  return [
-    { kind: "mirror", id: "mirror", message: `sites cannot download ${bundle} ${version} from the hub's mirror` },
-  ];
+  const message = `sites cannot download ${bundle} ${version} from the hub's mirror`;
+  return [blockerWithId("mirror", { kind: "mirror", ...WHOLE_RUN, message })];
 }
 
 /** Two rollouts never update the same bundle at a site at the same time, so one of them waits. */
@@ -223,8 +230,7 @@ function otherRollout(run: Run, facts: BlockerFacts): Blocker[] {
   if (run.stage.kind !== "planned") return [];
   for (const other of facts.runs) {
     const shared = goesFirst(other, run, facts) ? sharedSites(run, other, facts) : null;
-    if (shared !== null)
-      return [{ kind: "queued", id: `queued ${other.id}`, reason: { kind: "queued", ...WHOLE_RUN, first: shared } }];
+    if (shared !== null) return [blockerWithId(`queued ${other.id}`, { kind: "queued", ...WHOLE_RUN, first: shared })];
   }
   return [];
 }

@@ -3,7 +3,7 @@ import { exceeds } from "../../../shared/waves/percent.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { ReconnectStatus } from "../../fleet/reconnects.ts";
 import type { Fleet } from "../../fleet/site.ts";
-import { type Blocker, isOfFleet, isPausing, isStop } from "../facts/blockers.ts";
+import { type Blocker, isOfFleet, isStop } from "../facts/blockers.ts";
 import { type BundleFacts, isFromBackup, type RunFacts } from "../facts/bundle-facts.ts";
 import { preparesFirst } from "../facts/dry-run.ts";
 import { stopsOf } from "../facts/history.ts";
@@ -110,11 +110,12 @@ function afterStart(seen: RunFacts, counts: SiteCounts, context: GateContext): R
 }
 
 function reasonsOfBlockers(blockers: readonly Blocker[]): Reason[] {
-  const waits = blockers.flatMap((blocker) => (isPausing(blocker) ? [] : blocker.reason));
+  const reasons = blockers.map(({ reason }) => reason);
+  const waits = reasons.filter((reason) => !isPause(reason));
   // A run that waits for a rollout in `after` can continue by itself, even if that rollout has
   // stopped the version.
-  const pauses = blockers.filter(isPausing).filter(({ kind }) => kind !== "stopped" || waits[0]?.kind !== "after");
-  return [...pauses.map(reasonOf), ...waits];
+  const pauses = reasons.filter(isPause).filter(({ kind }) => kind !== "stopped" || waits[0]?.kind !== "after");
+  return [...pauses, ...waits];
 }
 
 function excusedSites({ plan }: Run, counts: SiteCounts): Pick<Held, "excused"> {
@@ -168,7 +169,7 @@ function completedStatus({ run, blockers }: RunFacts, counts: SiteCounts, facts:
   const unfinished = SITE_OUTCOMES.filter((outcome) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
   const behind = counts.sample(null, unfinished);
   const isHeldBack = behind.count > 0 && blockers.some(isOfFleet);
-  const stop = blockers.filter(isPausing).find(isStop);
+  const stop = blockers.find(isStop);
   const byDrive = countByDrive(run, counts, facts);
   return {
     kind: "completed",
@@ -178,6 +179,6 @@ function completedStatus({ run, blockers }: RunFacts, counts: SiteCounts, facts:
     ...excusedSites(run, counts),
     ...(byDrive && { byDrive }),
     ...(isHeldBack && { fleetPaused: true }),
-    ...(stop !== undefined && { stopped: reasonOf(stop), ...sitesKeeping(run, counts, facts) }),
+    ...(stop !== undefined && { stopped: stop.reason, ...sitesKeeping(run, counts, facts) }),
   };
 }

@@ -117,6 +117,7 @@ export interface Figures {
   mirror: Message;
   /** `rollout` is null if the person may not see the rollout that has stopped the version. */
   stopped: Message & { rollout: string | null };
+  /** `rollout` precedes the run's rollout, and has stopped the same content with other values. */
   staging: Message & { rollout: string | null };
   after: { rollout: string; forSeconds: number | null; soakSeconds: number };
   queued: { first: BlockingRun };

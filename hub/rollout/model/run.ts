@@ -180,14 +180,6 @@ export type Pause =
   | { kind: "crashes"; message: string }
   | { kind: "restore"; message: string };
 
-/** Beside its own pauses, these facts of the fleet show a run as paused while they last. */
-export type PauseCause =
-  | Pause
-  | { kind: "fleet" | "freeze"; who: string; reason: string }
-  | { kind: "file" | "mirror" | "elsewhere"; message: string }
-  /** `rollout` has stopped the version, or precedes this rollout and has stopped the content. */
-  | { kind: "stopped" | "staging"; rollout: string; message: string };
-
 export interface Revert {
   /** The cause is a person, a revert in Git, or the failures in a wave. */
   because: Reason;

@@ -10,9 +10,9 @@ import { completedAt, completionsOf, type History, stopsOf, stopsReaching } from
 import { comesAfter } from "../facts/lineage.ts";
 import type { RolloutRecord } from "../facts/rollout-record.ts";
 import type { AnyRun } from "../model/archived-run.ts";
+import { type Reason, WHOLE_RUN } from "../model/reason.ts";
 import { isAutomatic, isStopped, type Run } from "../model/run.ts";
 import { pendingProgress } from "../model/site-progress.ts";
-import { reasonOf } from "../status/reasons.ts";
 import { describeStop } from "../status/run-status.ts";
 import { withRevert } from "./record-revert.ts";
 
@@ -74,7 +74,7 @@ export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts
   const isCurrent = isReverted && (revert.term === facts.hub.term || revert.because.kind === "file");
   if (isCurrent && isLocal === (revert.isLocal === true)) return last;
   const message = `the file was reverted to ${isSameContent ? "earlier values" : target.version}`;
-  const because = reasonOf({ kind: "file", message });
+  const because: Reason = { kind: "file", ...WHOLE_RUN, message };
   return withRevert(last, { because, covers: "rollout", ...(isLocal && { isLocal }) }, facts, fleet);
 }
 

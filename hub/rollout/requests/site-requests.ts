@@ -28,7 +28,7 @@ import {
 import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
-import { describePause, reasonOf } from "../status/reasons.ts";
+import { describePause } from "../status/reasons.ts";
 import type { VersionObjects } from "./orphaned-objects.ts";
 import { cannotUndoRecreate } from "./recreated-objects.ts";
 
@@ -157,8 +157,8 @@ function whyNotAgain(desired: Desired, { member, bundle }: SiteState, sent: Assi
   }
   const { id, rollout } = owner.run;
   if (isOfFleet(blocker)) return "the fleet is paused: see `skerry fleet status`";
-  if (blocker.kind === "mirror") return `${id} is paused ${describePause(reasonOf(blocker))}`;
-  if (blocker.kind === "stopped") return `${id} is stopped ${describePause(reasonOf(blocker))}`;
+  if (blocker.kind === "mirror") return `${id} is paused ${describePause(blocker.reason)}`;
+  if (blocker.kind === "stopped") return `${id} is stopped ${describePause(blocker.reason)}`;
   return `${id} is paused: \`skerry rollout retry ${rollout} --reason TEXT\` tries its failed sites again, and ends the pause`;
 }
 

@@ -6,7 +6,7 @@ import type { Verdict } from "../../../shared/contract/api/fleet.ts";
 import type { RunStatus, SentenceView } from "../../../shared/contract/api/run-status.ts";
 import type { RunCause } from "../../../shared/findings/fleet-findings.ts";
 import { type Reason, type ReasonKind, WHOLE_RUN } from "../model/reason.ts";
-import type { PauseCause, Run } from "../model/run.ts";
+import type { Pause, Run } from "../model/run.ts";
 import { BLOCKER_REASONS } from "./blocker-reasons.ts";
 import { PAUSE_REASONS } from "./pause-reasons.ts";
 import type { Details, OwnView, PauseRow, Row, Rows } from "./reason-row.ts";
@@ -20,10 +20,9 @@ export function rowOf({ kind }: Pick<Reason, "kind">): Row {
   return REASONS[kind] as Row;
 }
 
-export function reasonOf(cause: PauseCause): Reason {
-  if (cause.kind === "gate") return cause.verdict;
-  const { id: _, ...figures } = cause as typeof cause & { id?: string };
-  return { ...WHOLE_RUN, ...figures } as Reason;
+/** Returns the reason of a pause that a run has stored. */
+export function reasonOf(pause: Pause): Reason {
+  return pause.kind === "gate" ? pause.verdict : { ...WHOLE_RUN, ...pause };
 }
 
 export function isPause(reason: Reason): boolean {

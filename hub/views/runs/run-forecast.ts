@@ -124,7 +124,7 @@ function entersAt(run: Run, wave: number, time: number): number | ForecastWait {
 
 /** A freeze that has begun does not hold a run that a person has allowed to pass it. */
 function freezesOf({ run, blockers = [] }: RunSnapshot, { freezes = [], paused }: ForecastFacts): Freeze[] {
-  const reasons = new Set(blockers.map((each) => "reason" in each && each.reason));
+  const reasons = new Set(blockers.map(({ reason }) => "reason" in reason && reason.reason));
   const holds = (freeze: Freeze) => !isInEffect(freeze, paused) || reasons.has(entryOf(freeze).reason);
   return run.spec.lane === "emergency" ? [] : freezes.filter(holds);
 }

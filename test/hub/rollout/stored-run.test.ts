@@ -1,11 +1,9 @@
 import { expect, it } from "vitest";
 import { countedWaves } from "../../../hub/rollout/model/archived-run.ts";
-import { allOf } from "../../../hub/rollout/model/reason.ts";
-import type { PauseCause } from "../../../hub/rollout/model/run.ts";
+import { allOf, type Reason, WHOLE_RUN } from "../../../hub/rollout/model/reason.ts";
 import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { changesToStore, runFromStore } from "../../../hub/rollout/model/stored-run.ts";
 import { withPhase } from "../../../hub/rollout/status/phase.ts";
-import { reasonOf } from "../../../hub/rollout/status/reasons.ts";
 import { memberOf, runOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 
@@ -64,19 +62,20 @@ it("the plan of an ordinary run does not list what its sites had", () => {
 
 const SITES = { wave: "lab", sites: allOf([{ site: "a", outcome: "succeeded", code: null }]) };
 
-it.each<PauseCause>([
-  { kind: "fleet", who: "ada", reason: "tills are down" },
-  { kind: "freeze", who: "ada", reason: "Christmas" },
-  { kind: "restore", message: "the hub was restored" },
-  { kind: "mirror", message: "the mirror lacks 1.2.0" },
-  { kind: "stopped", rollout: "south", message: "it has reverted 1.2.0" },
-  { kind: "crashes", message: "1.2.0 crashes too often" },
-  { kind: "file", message: "it has no version" },
-  { kind: "gate", verdict: { kind: "restarted", ...SITES, counted: 1, times: 3 } },
-  { kind: "gate", verdict: { kind: "harmed", ...SITES, counted: 1, needed: 1, bundle: "dns", seconds: 90 } },
-])("the pause %j is no new pause after a restart", (cause) => {
-  const status = { kind: "held", heldBy: [reasonOf(cause)] } as const;
-  const run = withPhase({ ...runOf([memberOf("a")]), pauses: cause.kind === "gate" ? [cause] : [] }, status, 5);
+it.each<Reason>([
+  { kind: "fleet", ...WHOLE_RUN, who: "ada", reason: "tills are down" },
+  { kind: "freeze", ...WHOLE_RUN, who: "ada", reason: "Christmas" },
+  { kind: "restore", ...WHOLE_RUN, message: "the hub was restored" },
+  { kind: "mirror", ...WHOLE_RUN, message: "the mirror lacks 1.2.0" },
+  { kind: "stopped", ...WHOLE_RUN, rollout: "south", message: "it has reverted 1.2.0" },
+  { kind: "crashes", ...WHOLE_RUN, message: "1.2.0 crashes too often" },
+  { kind: "file", ...WHOLE_RUN, message: "it has no version" },
+  { kind: "restarted", ...SITES, counted: 1, times: 3 },
+  { kind: "harmed", ...SITES, counted: 1, needed: 1, bundle: "dns", seconds: 90 },
+])("the pause $kind is no new pause after a restart", (reason) => {
+  const status = { kind: "held", heldBy: [reason] } as const;
+  const pauses = reason.wave === null ? [] : [{ kind: "gate", verdict: reason } as const];
+  const run = withPhase({ ...runOf([memberOf("a")]), pauses }, status, 5);
   const loaded = runFromStore(JSON.parse(JSON.stringify(changesToStore(run, undefined))));
   expect(withPhase(loaded, status, 9)).toBe(loaded);
 });

@@ -5,6 +5,7 @@ import { type Phase, type Run, UNTOUCHED } from "../../../hub/rollout/model/run.
 import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { availableVerbs } from "../../../hub/rollout/requests/verb-rules.ts";
 import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
+import { reasonOf } from "../../../hub/rollout/status/reasons.ts";
 import type { BehindReason, Standing } from "../../../hub/rollout/status/standing.ts";
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";
 import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
@@ -157,7 +158,7 @@ export function standingOf(behind: Readonly<Record<string, BehindReason>>, bundl
 }
 
 export function blockersOf({ pauses }: Run): Blocker[] {
-  return pauses.map((pause) => ({ ...pause, id: pause.kind }));
+  return pauses.map((pause) => ({ kind: pause.kind, id: pause.kind, reason: reasonOf(pause) }));
 }
 
 export function seen(
