@@ -385,12 +385,6 @@ repository:
   - open-rollout-file.ts
   - order-of-rollouts.ts
 
-# Decide whether a merged version starts now, or waits until the run of an earlier one has finished.
-promotion:
-  - decide.ts
-  - waiting-file.ts
-  - waiting-text.ts
-
 # Plan which sites each wave of a rollout has.
 waves:
   - approvals.ts
@@ -426,3 +420,11 @@ mirror:
   - mirror-documents.ts
   - mirror-folder.ts
   - mirror-version.ts
+
+# Decide whether a merged version starts now, or waits until the run of an earlier one has finished.
+# Find the changes of a stopped version that a later version still has.
+promotion:
+  - decide.ts
+  - stopped-changes.ts
+  - waiting-file.ts
+  - waiting-text.ts

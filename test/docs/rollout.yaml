@@ -42,6 +42,7 @@ examples:
       version: 1.4.3
       sites: {}
       lane: emergency
+      laneVersion: 1.4.3
   - title: Sites that stay on one version, whatever other rollouts bring
     text: |
       kind: Rollout/v1
@@ -92,6 +93,9 @@ keys:
   after[].soak: How long ago the other rollout must have completed.
   lane: >-
     `emergency` ignores `windows`, `soak` and `prepare`. Two people must approve before the first wave starts.
+  laneVersion: >-
+    The version that `lane` is for. The hub ignores the lane for any other version. `skerry release` and `skerry
+    apply` write this key, and delete both keys with the next version.
   exclusive: >-
     With `true`, the rollout keeps its sites even if a run of another rollout begins later. `skerry bundle remove
     --selector` writes it.
@@ -117,6 +121,7 @@ defaults:
   offlineAtMost: no limit
   after[].soak: '`"0"`'
   lane: normal
+  laneVersion: the version for which the lane was written
   exclusive: "`false`"
   waves[].sites: all that remain
   waves[].take: all that match

@@ -22,6 +22,10 @@ export const courseView = z.object({
   isOutrun: z.boolean(),
   /** Lists the newest versions that have completed and were not reverted, oldest first. */
   completed: z.array(version),
+  /** Says when the pause, the suspicion or the stop that `state` names began. */
+  troubleSince: z.optional(timestamp),
+  /** Lists the stopped versions that still count, newest first. `good` came before each. */
+  stops: z.optional(z.array(z.object({ version, good: version }))),
 });
 
 /** Describes the newest version that is published for the rollout, but is not in its file yet. */

@@ -99,7 +99,7 @@ function waveProblem(entry: z.infer<typeof wave>): { key: string; message: strin
   return null;
 }
 
-export const rolloutFile = z.strictObject({
+const rolloutKeys = z.strictObject({
   kind: z.literal("Rollout/v1"),
   bundle: dnsLabel,
   version,
@@ -144,9 +144,18 @@ export const rolloutFile = z.strictObject({
   windows: z.optional(z.array(updateWindow)),
   after: z.optional(z.array(z.strictObject({ rollout: dnsLabel, soak: z.optional(duration) }))),
   lane: z.optional(z.literal("emergency")),
+  /** The lane applies only while the file names this version. */
+  laneVersion: z.optional(version),
   /** The rollout keeps its sites even if a run of another rollout begins later. */
   exclusive: z.optional(z.boolean()),
 });
+
+export const rolloutFile = rolloutKeys.check(
+  z.refine(({ lane, laneVersion }) => laneVersion === undefined || lane !== undefined, {
+    path: ["laneVersion"],
+    message: "says which version a lane is for, but the file has no lane: remove this line, or add `lane: emergency`",
+  }),
+);
 
 export type RolloutFile = z.infer<typeof rolloutFile>;
 /** A rollout file with its defaults filled in. */

@@ -36,5 +36,6 @@ windows:
 after:
   - { rollout: base, soak: 1d }
 lane: emergency
+laneVersion: 1.4.2
 crashes: pause
 exclusive: true
