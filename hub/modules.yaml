@@ -79,6 +79,7 @@ rollout:
   - facts/unusual-break.ts
   - gates/gate-list.ts
   - model/archived-run.ts
+  - model/outlook.ts
   - model/own-values.ts
   - model/progress-map.ts
   - model/purpose.ts
@@ -108,7 +109,6 @@ rollout:
   - retention/expired-runs.ts
   - retention/runs-to-archive.ts
   - set-items.ts
-  - status/api-status.ts
   - status/notices.ts
   - status/phase.ts
   - status/reason-row.ts

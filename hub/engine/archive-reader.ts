@@ -1,7 +1,7 @@
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
+import { FINAL_OUTLOOK } from "../rollout/model/outlook.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { runFromStore } from "../rollout/model/stored-run.ts";
-import { finalStatus } from "../rollout/status/phase.ts";
 import type { Store } from "../store/store.ts";
 import type { RunSnapshot } from "../views/snapshot.ts";
 
@@ -49,7 +49,7 @@ export class ArchiveReader {
     const stored = await this.#store.run(archived.id);
     if (stored === null) return null;
     const run = runFromStore(stored);
-    return { run, status: finalStatus(archived), heldBy: [], openWave: null, verbs: [] };
+    return { run, ...FINAL_OUTLOOK, openWave: null, verbs: [] };
   }
 
   #remember(found: RunSnapshot): void {

@@ -16,6 +16,7 @@ import type { TrustDocuments } from "../messages/trust-frame.ts";
 import type { AcceptedHead, AcceptedRecord, RepositoryState } from "../repository/repository-state.ts";
 import { factsOfBundle, type HubFacts } from "../rollout/facts/bundle-facts.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
+import { FINAL_OUTLOOK } from "../rollout/model/outlook.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { runNumber } from "../rollout/model/run-id.ts";
 import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
@@ -24,7 +25,6 @@ import type { VersionObjects } from "../rollout/requests/orphaned-objects.ts";
 import { type RollbackPreview, rollbackPreview } from "../rollout/requests/record-revert.ts";
 import { availableVerbs } from "../rollout/requests/verb-rules.ts";
 import { preparationsOf } from "../rollout/set-items.ts";
-import { finalStatus } from "../rollout/status/phase.ts";
 import type { Standing } from "../rollout/status/standing.ts";
 import type { RunState } from "../rollout/step.ts";
 import type { Batch, CommitStatus, Meta, SiteAssignment, StoredState } from "../store/store.ts";
@@ -245,7 +245,7 @@ export class EngineState {
     this.archive.delete(run.id);
     this.runs.clear();
     this.setRuns(runs.toSpliced(later, 0, run));
-    this.runStatuses.set(run.id, { status: finalStatus(run), heldBy: [], blockers: [] });
+    this.runStatuses.set(run.id, { ...FINAL_OUTLOOK, blockers: [] });
   }
 
   private addDiff(run: string, hash: string): void {

@@ -4,10 +4,10 @@ import { type Preview, previewOf } from "../features/preview/preview.ts";
 import { SiteGroups } from "../features/preview/site-groups.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Blocker } from "../rollout/facts/blockers.ts";
+import type { RunOutlook } from "../rollout/model/outlook.ts";
 import { ProgressMap } from "../rollout/model/progress-map.ts";
 import type { Run } from "../rollout/model/run.ts";
 import type { AvailableVerbs } from "../rollout/requests/verb-rules.ts";
-import type { RunOutlook } from "../rollout/status/run-status.ts";
 import { type FleetStop, whyNotDuringPause } from "./limit-pause.ts";
 import { limitStatus } from "./limit-status.ts";
 

@@ -1,13 +1,11 @@
-import type { RunStatus, SiteSample } from "../../shared/contract/api/run-status.ts";
+import type { SiteSample } from "../../shared/contract/api/run-status.ts";
 import type { SiteOutcome } from "../../shared/contract/documents/rollout.ts";
-import { type Blocker, isStop } from "../rollout/facts/blockers.ts";
+import type { Completion, Rollback, RunOutlook, SiteSummary } from "../rollout/model/outlook.ts";
 import { allOf, sampleOf } from "../rollout/model/reason.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { NEVER_COUNTED, type SiteProgress, UNAVAILABLE } from "../rollout/model/site-progress.ts";
-import { apiReason, apiStatus, reasonOfPause } from "../rollout/status/api-status.ts";
 import type { OwnSites, OwnView } from "../rollout/status/reason-row.ts";
 import { limitReason } from "../rollout/status/reasons.ts";
-import type { RunOutlook } from "../rollout/status/run-status.ts";
 
 export interface StatusLimits extends Pick<OwnView, "seesSite" | "seesBundle" | "seesRollout" | "seesWholeBundle"> {
   whole: Run;
@@ -18,52 +16,53 @@ export interface StatusLimits extends Pick<OwnView, "seesSite" | "seesBundle" | 
 }
 
 /**
- * Returns the status of a run for a limited role. A status that counts only visible sites is
- * unchanged. Any other status is marked as `partial`, and counts only the visible sites.
+ * Returns the outlook of a run for a limited role. Whatever counts only visible sites is unchanged.
+ * Anything else is marked as `partial`, and counts only the visible sites.
  */
-export function limitStatus(
-  { status, heldBy: all, blockers = [] }: RunOutlook & { blockers?: readonly Blocker[] },
-  limits: StatusLimits,
-): RunOutlook {
-  const excused = "excused" in status ? (status.excused ?? []) : [];
-  const own = ownView(limits, excused);
-  const ownExcused = excused.filter((site) => limits.run.sites.has(site));
-  const more = { ...(ownExcused.length > 0 && { excused: ownExcused }) };
-  const [first, ...others] = all.map((reason) => limitReason(reason, own));
-  if (first === undefined) return { status: { ...limitEnd(status, blockers, own, limits.run), ...more }, heldBy: [] };
-  const sites = countSites(limits.run, null);
-  const finishing = "finishing" in status ? sites.of("applying", "verifying") : undefined;
-  const heldBy = [first, ...others] as const;
-  const held = { heldBy, ...more, ...(finishing?.count && { finishing }), ...keepingOf(status, sites) };
-  return { status: apiStatus({ kind: "held", ...held }), heldBy };
+export function limitStatus({ heldBy, siteSummary }: RunOutlook, limits: StatusLimits): RunOutlook {
+  const own = ownView(limits, siteSummary.excused ?? []);
+  return {
+    heldBy: heldBy.map((reason) => limitReason(reason, own)),
+    siteSummary: limitSummary(siteSummary, own, limits.run),
+  };
 }
 
-function limitEnd(status: RunStatus, blockers: readonly Blocker[], own: OwnView, run: Run): RunStatus {
-  const sites = own.part(null) && countSites(run, null);
-  if (status.kind === "completed") {
-    const { excused: _, ...rest } = status;
-    const stop = status.stopped && blockers.find(isStop);
-    const stopped = stop && { stopped: apiReason(limitReason(stop.reason, own)) };
-    if (sites === null) return { ...rest, ...stopped };
-    const healthy = sites.of("succeeded").count;
-    const behind = sites.where(({ outcome }) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
-    // The visits cover all sites, and so may count those of others.
-    const counts = { healthy, of: healthy + behind.count, behind, byDrive: undefined };
-    return { ...rest, ...stopped, ...counts, ...keepingOf(status, sites), partial: true };
-  }
-  if (sites === null || (status.kind !== "reverting" && status.kind !== "reverted")) return status;
+/** Each field must be named here, so a new one stays hidden until somebody decides otherwise. */
+function limitSummary(whole: SiteSummary, own: OwnView, run: Run): SiteSummary {
+  const summary: SiteSummary = {};
+  const excused = whole.excused?.filter((site) => run.sites.has(site)) ?? [];
+  if (excused.length > 0) summary.excused = excused;
+  const finishing = whole.finishing && countSites(run, null).of("applying", "verifying");
+  if (finishing?.count) summary.finishing = finishing;
+  const isAtRest = whole.completion !== undefined || whole.rollback !== undefined;
+  const seesAll = isAtRest && own.part(null) === null;
+  if (whole.keeping) summary.keeping = seesAll ? whole.keeping : countSites(run, null).of("succeeded");
+  if (whole.completion) summary.completion = limitCompletion(whole.completion, own, seesAll ? null : run);
+  if (whole.rollback) summary.rollback = seesAll ? whole.rollback : limitRollback(whole.rollback, own, run);
+  return summary;
+}
+
+/** `part` is the run with only the visible sites, or null if all sites are visible. */
+function limitCompletion(whole: Completion, own: OwnView, part: Run | null): Completion {
+  const stopped = whole.stopped && { stopped: limitReason(whole.stopped, own) };
+  if (part === null) return { ...whole, ...stopped };
+  const sites = countSites(part, null);
+  const healthy = sites.of("succeeded").count;
+  const behind = sites.where(({ outcome }) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
+  const paused = whole.fleetPaused && { fleetPaused: whole.fleetPaused };
+  // The visits by drive are left out, because they cover all sites.
+  return { healthy, of: healthy + behind.count, behind, ...paused, ...stopped, partial: true };
+}
+
+function limitRollback(whole: Rollback, own: OwnView, run: Run): Rollback {
+  const sites = countSites(run, null);
   const hasRollback = ({ rollbackTo }: SiteProgress) => rollbackTo != null;
   const back = sites.where((progress) => hasRollback(progress) && progress.outcome === "reverted").count;
   const behind = sites.where((progress) => hasRollback(progress) && progress.outcome !== "reverted");
-  const left = status.left.filter((site) => run.sites.has(site));
-  const why = apiReason(limitReason(reasonOfPause(status.why), own));
+  const left = whole.left.filter((site) => run.sites.has(site));
+  const because = limitReason(whole.because, own);
   // Jobs are left out, because their counts include all sites.
-  const figures = { back, of: back + behind.count + left.length, behind, left, jobs: [] };
-  return { kind: status.kind, why, ...figures, ...keepingOf(status, sites), partial: true };
-}
-
-function keepingOf(status: RunStatus, sites: OwnSites): { keeping?: SiteSample } {
-  return "keeping" in status ? { keeping: sites.of("succeeded") } : {};
+  return { because, back, of: back + behind.count + left.length, behind, left, jobs: [], partial: true };
 }
 
 function ownView({ whole, run, runs, ...sees }: StatusLimits, excused: readonly string[]): OwnView {

@@ -9,17 +9,15 @@ import type { SiteCounts } from "./facts/site-counts.ts";
 import { begin, type GateContext, passGate, type Transition } from "./gates/pass-gates.ts";
 import { nextRunCheck } from "./gates/run-next-check.ts";
 import { withChangedRun, withoutEndedFailures } from "./gates/shared-failures.ts";
-import { reasonsOf } from "./model/gate-status.ts";
+import type { RunOutlook } from "./model/outlook.ts";
 import { withoutProof } from "./model/purpose.ts";
 import { enterWave, hasPause, isFinal, openWave, type Run, servesOnlyLateSites, withPause } from "./model/run.ts";
 import { exposureOf, pendingProgress, type SiteProgress, UPDATING } from "./model/site-progress.ts";
 import { standingsOf } from "./progress/behind.ts";
 import { untouchedBundles } from "./progress/settled-sites.ts";
-import { statusAfterEnd, withEndOfRollout } from "./requests/deleted-files.ts";
+import { outlookOfFinalRun, withEndOfRollout } from "./requests/deleted-files.ts";
 import { SiteEvaluator, type Tallies } from "./site-evaluator.ts";
-import { apiStatus } from "./status/api-status.ts";
-import { finalStatus, withPhase } from "./status/phase.ts";
-import type { RunOutlook } from "./status/run-status.ts";
+import { withPhase } from "./status/phase.ts";
 import type { Standing } from "./status/standing.ts";
 
 export interface StepInput {
@@ -116,12 +114,7 @@ function nextChange(context: GateContext, evaluator: SiteEvaluator): { run: Run 
   for (const seen of facts.runs.values()) {
     const found = transition(seen, evaluator.counts.get(seen.run.id), context);
     if ("run" in found) return found;
-    states.push({
-      run: withPhase(seen.run, found.status, facts.now),
-      status: apiStatus(found.status),
-      heldBy: reasonsOf(found.status),
-      blockers: seen.blockers,
-    });
+    states.push({ run: withPhase(seen.run, found, facts.now), ...found, blockers: seen.blockers });
   }
   // This comes after the gates, because a run that a person has resumed may pause again at once.
   const freed = context.reconnecting === null ? withoutEndedFailures(facts) : undefined;
@@ -155,9 +148,7 @@ function transition(seen: RunFacts, counts: SiteCounts | undefined, context: Gat
   const hasLateSites = servesOnlyLateSites(run) || rolloutWithStable(run, context.facts) !== undefined;
   const judged = counts && hasLateSites ? judgeLateSites(run, counts) : null;
   if (judged !== null) return { run: judged };
-  return isFinal(run)
-    ? { status: statusAfterEnd(run) ?? finalStatus(run) }
-    : passGate(seen, counts as SiteCounts, context);
+  return isFinal(run) ? outlookOfFinalRun(run) : passGate(seen, counts as SiteCounts, context);
 }
 
 /**

@@ -31,12 +31,12 @@ import type { RepositoryState, RolloutFile } from "../repository/repository-stat
 import type { LostHistory } from "../repository/seen-history.ts";
 import type { Blocker } from "../rollout/facts/blockers.ts";
 import { type AnyRun, type ArchivedRun, oldestFirst } from "../rollout/model/archived-run.ts";
+import type { RunOutlook } from "../rollout/model/outlook.ts";
 import type { Run } from "../rollout/model/run.ts";
 import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
 import type { BundleRevertPreview } from "../rollout/requests/preview-bundle-revert.ts";
 import type { RollbackPreview } from "../rollout/requests/record-revert.ts";
 import type { AvailableVerbs } from "../rollout/requests/verb-rules.ts";
-import type { RunOutlook } from "../rollout/status/run-status.ts";
 import type { Standing } from "../rollout/status/standing.ts";
 import type { ConnectionChange, FaultQuery, Person, StoredEvent } from "../store/store.ts";
 import type { Dependency } from "./dependencies/dependency.ts";
@@ -110,7 +110,7 @@ export function lastRuns({ runs }: Pick<Snapshot, "runs">): Map<string, Run> {
   return new Map(runs.map(({ run }) => [run.rollout, run]));
 }
 
-/** The status and the reasons are those of the run's last evaluation. */
+/** The outlook is that of the run's last evaluation. */
 export interface RunSnapshot extends AvailableVerbs, RunOutlook {
   run: Run;
   /** This is left out for an archived run. */

@@ -1,7 +1,6 @@
 /** These detectors find the trouble of runs, rollouts, versions and the hub. */
 
 import type { FleetView, RunView } from "../contract/api/fleet.ts";
-import type { RunStatus } from "../contract/api/run-status.ts";
 import { ROLLOUT_WARNINGS } from "../contract/api/standing.ts";
 import { formatTimestamp } from "../contract/documents/schema-types.ts";
 import { needsPerson, usedDependencies } from "../texts/dependency-text.ts";
@@ -21,8 +20,9 @@ export type RunCause =
   | "run-paused"
   | "approval";
 
-interface Run extends Pick<RunView, "id" | "rollout" | "bundle" | "blockers" | "since"> {
-  status: RunStatus;
+interface Run extends Pick<RunView, "id" | "rollout" | "bundle" | "blockers" | "since" | "phase" | "keeping"> {
+  /** Names the run of another rollout for which this run waits. */
+  queuedBehind: string | undefined;
   /** This is null if the run has no finding. */
   cause: RunCause | null;
 }
@@ -76,15 +76,15 @@ function waitingRuns(fleet: FleetState): Finding[] {
     const { cause } = run;
     if (cause === null) return [];
     const { id, rollout, bundle, since } = run;
-    const explainedBy = run.status.kind === "paused" ? explanationOfPause(run, fleet) : undefined;
+    const explainedBy = run.phase === "paused" ? explanationOfPause(run, fleet) : undefined;
     return { cause, run: id, rollout, bundle, since, ...(explainedBy !== undefined && { explainedBy }) };
   });
 }
 
 /** A revert covers one rollout or one wave, so other sites may stay on the version. */
 function revertedVersionsInUse({ runs }: FleetState): Finding[] {
-  return runs.flatMap(({ id, rollout, bundle, status }) =>
-    "keeping" in status ? { cause: "reverted-in-use", run: id, rollout, bundle } : [],
+  return runs.flatMap(({ id, rollout, bundle, keeping }) =>
+    keeping !== undefined ? { cause: "reverted-in-use", run: id, rollout, bundle } : [],
   );
 }
 
@@ -100,7 +100,7 @@ function explanationOfPause(run: Run, fleet: FleetState): string | undefined {
   const crashes = fleet.crashes?.filter(({ pausedRuns }) => pausedRuns.includes(run.id));
   if (needsOnly("crashes")) return crashingVersions({ crashes }).map(groupKey)[0];
   // If another run waits behind this one, this run's own advice says how that run can continue.
-  const isAwaited = fleet.runs.some(({ status }) => status.kind === "queued" && status.run === run.id);
+  const isAwaited = fleet.runs.some(({ queuedBehind }) => queuedBehind === run.id);
   const { warnings = [] } = fleet.rollouts.find(({ name }) => name === run.rollout) ?? {};
   const isDeleted = warnings.some(({ code }) => code === "file-deleted");
   return isDeleted && !isAwaited && needsOnly("file") ? `file-deleted ${run.rollout}` : undefined;

@@ -1,6 +1,6 @@
 import { fleetMetrics } from "../../hub/features/metrics/fleet-metrics.ts";
 import { fleetView } from "../../hub/views/fleet/fleet-view.ts";
-import { ALL_COUNTED, sampleOf } from "../hub/rollout/samples.ts";
+import { held, updating } from "../hub/rollout/outlook.ts";
 import { runOf, seen, siteOf, snapshotOf } from "../hub/views/sample.ts";
 import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";
 import { threadMs } from "./processor-time.ts";
@@ -14,10 +14,9 @@ export async function scrape(): Promise<BenchResult> {
   const before = machine();
   const ids = Array.from({ length: SITES }, (_, index) => `s-${index}`);
   const run = runOf(Object.fromEntries(ids.map((id) => [id, [0, "applying"] as const])));
-  const progress = { wave: "lab", healthy: 0, of: SITES, needed: SITES, waitingFor: sampleOf("applying", "s-1") };
   const snapshot = snapshotOf({
     members: ids.map((id) => siteOf(id, {}, { assigned: 2 })),
-    runs: [seen(run, { kind: "moving", ...progress, ...ALL_COUNTED })],
+    runs: [seen(run, held(updating({ of: SITES, needed: SITES })))],
   });
   const samples = { metrics: [] as number[], view: [] as number[] };
   for (let index = 0; index < RUNS; index += 1) {

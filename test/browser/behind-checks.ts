@@ -3,6 +3,7 @@ import { lostDecisions } from "../../hub/fleet/lost-decisions.ts";
 import { availableVerbs } from "../../hub/rollout/requests/verb-rules.ts";
 import type { BehindReason, StableVersion, Standing } from "../../hub/rollout/status/standing.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
+import { completed } from "../hub/rollout/outlook.ts";
 import { sampleOf, specOf } from "../hub/rollout/samples.ts";
 import { type Check, counts } from "./check.ts";
 import { lookAt } from "./failure-checks.ts";
@@ -29,17 +30,16 @@ function withLateShops(
     behind,
     ...(serves && { serves }),
   };
-  const status = {
-    kind: "completed",
+  const outlook = completed({
     healthy: SHOPS.length - behind.size,
     of: SHOPS.length,
     behind: sampleOf("pending", ...behind.keys()),
-  } as const;
+  });
   const scene = calm(now);
   return {
     ...scene,
     members: SHOPS.map((shop) => memberFor(shop, shop.id in late ? undefined : "runs2", now)),
-    runs: [...scene.runs, { run, status, heldBy: [], ...availableVerbs(run, [], standing) }],
+    runs: [...scene.runs, { run, ...outlook, ...availableVerbs(run, [], standing) }],
     standings: [standing],
   };
 }

@@ -4,11 +4,11 @@ import type { FleetMember } from "../../hub/fleet/site.ts";
 import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
 import type { Run } from "../../hub/rollout/model/run.ts";
 import { pendingProgress } from "../../hub/rollout/model/site-progress.ts";
-import { apiReason } from "../../hub/rollout/status/api-status.ts";
 import { reasonOf } from "../../hub/rollout/status/reasons.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { CrashDiary, DAY_MS, HOUR_MS, MINUTE_MS } from "../hub/crashes/crash-diary.ts";
+import { held } from "../hub/rollout/outlook.ts";
 import { memberOf, NO_FACTS, reportOf, specOf, targetOf, withReport } from "../hub/rollout/samples.ts";
 import { seen } from "../hub/views/sample.ts";
 import { calm, runFor, short } from "./scenes.ts";
@@ -40,10 +40,7 @@ export function crashing(now: number): Snapshot {
     runs: [...judged.values()].map((run) => {
       const because = run.pauses[0] && reasonOf(run.pauses[0]);
       if (because === undefined) return seen(run);
-      return seen(
-        { ...run, phase: { kind: "paused", because, since: now } },
-        { kind: "paused", why: apiReason(because) },
-      );
+      return seen({ ...run, phase: { kind: "paused", because, since: now } }, held(because));
     }),
     crashes: [...entries].map(([bundle, list]) => ({ bundle, entries: list })),
   };

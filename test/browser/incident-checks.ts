@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { Site } from "../../hub/fleet/site.ts";
 import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
-import { reasonOfPause } from "../../hub/rollout/status/api-status.ts";
+import type { Reason } from "../../hub/rollout/model/reason.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
-import type { RunStatus } from "../../shared/contract/api/run-status.ts";
+import { byPerson, held, rollback } from "../hub/rollout/outlook.ts";
 import { ALL_COUNTED, sampleOf, targetOf } from "../hub/rollout/samples.ts";
 import { seen } from "../hub/views/sample.ts";
 import type { Check } from "./check.ts";
@@ -20,9 +20,12 @@ function named(scene: Snapshot): Snapshot {
   return { ...scene, members };
 }
 
-function waitingFor(status: RunStatus): Snapshot {
+function waitingFor(reason: Reason): Snapshot {
   const scene = soaking(Date.now());
-  return { ...scene, runs: scene.runs.map((each) => (each.run.rollout === "pos" ? seen(each.run, status) : each)) };
+  return {
+    ...scene,
+    runs: scene.runs.map((each) => (each.run.rollout === "pos" ? seen(each.run, held(reason)) : each)),
+  };
 }
 
 function withFirstSite(scene: Snapshot, change: Partial<Site>): Snapshot {
@@ -33,46 +36,44 @@ function withFirstSite(scene: Snapshot, change: Partial<Site>): Snapshot {
 }
 
 function reverting(): Snapshot {
-  const [now, why] = [Date.now(), { kind: "person", who: "ada", reason: "the link drops" } as const];
-  const run = runFor({ "s-0001": "offline" }, { kind: "reverting", because: reasonOfPause(why), since: now }, now);
+  const now = Date.now();
+  const because = byPerson("ada", "the link drops");
+  const run = runFor({ "s-0001": "offline" }, { kind: "reverting", because, since: now }, now);
   run.sites = ProgressMap.of(
     [...run.sites].map(([id, site]) => [id, id === "s-0001" ? { ...site, rollbackTo: targetOf(1) } : site]),
   );
-  const status: RunStatus = {
-    kind: "reverting",
-    why,
-    back: 0,
-    of: 1,
-    behind: sampleOf("offline", "s-0001"),
-    left: [],
-    jobs: [],
-  };
+  const outlook = rollback(because, { back: 0, behind: sampleOf("offline", "s-0001") });
   const members = SHOPS.map((shop, index) => memberFor(shop, index === 0 ? "runs2" : undefined, now));
-  return { ...calm(now), members, runs: [seen(run, status)] };
+  return { ...calm(now), members, runs: [seen(run, outlook)] };
 }
 
+const OFFLINE = sampleOf("offline", "s-0001", "s-0002");
 const QUORUM = {
   kind: "quorum",
+  sites: OFFLINE,
   counted: 0,
   of: 2,
   needed: 1,
-  ...ALL_COUNTED,
-  offline: sampleOf("offline", "s-0001", "s-0002"),
+  absent: { ...ALL_COUNTED, offline: OFFLINE },
 } as const;
 const HARM = {
-  kind: "moving",
+  kind: "suspect",
+  trouble: "harm",
   wave: "canary",
-  healthy: 4,
+  sites: sampleOf("succeeded", "s-0001", "s-0003", "s-0004"),
   of: 7,
-  needed: 7,
-  harm: { bundle: "base", others: { unhealthy: 0, of: 18 } },
-  waitingFor: sampleOf("succeeded", "s-0001", "s-0003", "s-0004"),
-  ...ALL_COUNTED,
+  bundle: "base",
+  others: { unhealthy: 0, of: 18 },
 } as const;
 
 const CARDS: readonly [name: string, title: RegExp, buttons: string[], scene: () => Snapshot][] = [
-  ["harm", /may harm another bundle/, ["Revert", "Pause"], () => waitingFor(HARM)],
-  ["silence", /have fallen silent/, ["Revert", "Promote"], () => waitingFor({ ...QUORUM, wave: "lab", silent: true })],
+  ["harm", /may harm another bundle/, ["Revert", "Pause"], () => waitingFor({ ...HARM, since: Date.now() })],
+  [
+    "silence",
+    /have fallen silent/,
+    ["Revert", "Promote"],
+    () => waitingFor({ ...QUORUM, kind: "silent", wave: "lab" }),
+  ],
   ["quorum", /waits for offline or held sites/, [], () => waitingFor({ ...QUORUM, wave: "canary" })],
   [
     "restarts",

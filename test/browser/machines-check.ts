@@ -1,7 +1,8 @@
 import { strict as assert } from "node:assert";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
-import { sampleOf, targetOf } from "../hub/rollout/samples.ts";
+import { completed } from "../hub/rollout/outlook.ts";
+import { targetOf } from "../hub/rollout/samples.ts";
 import { seen } from "../hub/views/sample.ts";
 import { nodeOf } from "../support/facts.ts";
 import { type Check, counts } from "./check.ts";
@@ -38,7 +39,7 @@ function machines(now: number): Snapshot {
     ...calm(now),
     members,
     bundles: new Map([["pos", new Map([["1.2.0", version]])]]),
-    runs: [seen(run, { kind: "completed", healthy: 21, of: 26, behind: sampleOf("pending") })],
+    runs: [seen(run, completed({ healthy: 21, of: 26 }))],
   };
 }
 

@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import type { RunStatus } from "../../shared/contract/api/run-status.ts";
+import { held } from "../hub/rollout/outlook.ts";
 import { seen } from "../hub/views/sample.ts";
 import { type Check, counts, REFUSED } from "./check.ts";
 import { brokenLab, DIFF, paused, prepared, rolling, soaking, unapproved } from "./scenes.ts";
@@ -250,7 +250,9 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       const { runs = [], ...scene } = rolling(Date.now());
       stage.hub.show({
         ...scene,
-        runs: runs.map(({ run, status }) => seen(run, { ...status, partial: true } as RunStatus)),
+        runs: runs.map(({ run, heldBy: [first], siteSummary }) =>
+          seen(run, first ? held({ ...first, partial: true }) : { heldBy: [], siteSummary }),
+        ),
       });
       const page = await stage.open({}, RUN);
       await page.getByText("In your part of the fleet, 2 of 5 sites are updated").waitFor();

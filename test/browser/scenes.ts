@@ -1,15 +1,15 @@
 import type { FleetMember } from "../../hub/fleet/site.ts";
 import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
+import { type Reason, WHOLE_RUN } from "../../hub/rollout/model/reason.ts";
 import { type Run, UNTOUCHED } from "../../hub/rollout/model/run.ts";
 import type { SiteProgress } from "../../hub/rollout/model/site-progress.ts";
-import { reasonOfPause } from "../../hub/rollout/status/api-status.ts";
 import type { StoredEvent } from "../../hub/store/store.ts";
 import type { RunSnapshot, Snapshot } from "../../hub/views/snapshot.ts";
-import type { RunStatus } from "../../shared/contract/api/run-status.ts";
 import type { SiteOutcome } from "../../shared/contract/documents/rollout.ts";
 import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import type { Diff } from "../../shared/contract/messages/diff.ts";
 import type { SiteEvent } from "../../shared/contract/messages/event.ts";
+import { completed, failures, held, updating } from "../hub/rollout/outlook.ts";
 import { ALL_COUNTED, digestOf, memberOf, sampleOf, specOf, targetOf } from "../hub/rollout/samples.ts";
 import { inPhase, seen, siteOf } from "../hub/views/sample.ts";
 import { rootDocument } from "../support/fleet.ts";
@@ -154,7 +154,7 @@ function older(now: number): RunSnapshot {
     target: { ...targetOf(1), bundle: "base" },
   };
   const sites = ProgressMap.of([...run.sites].map(([id, site]) => [id, { ...site, outcome: "succeeded" as const }]));
-  return seen({ ...run, sites }, { kind: "completed", healthy: 26, of: 26, behind: sampleOf("pending") });
+  return seen({ ...run, sites }, completed({ healthy: 26, of: 26 }));
 }
 
 const DONE = { "s-0001": "succeeded", "s-0002": "succeeded" } as const;
@@ -176,13 +176,12 @@ export function rolling(now: number): Snapshot {
     phase,
     now,
   );
-  const because: RunStatus = {
-    kind: "moving",
+  const because = updating({
     wave: "canary",
     healthy: 2,
     of: 5,
     needed: 5,
-    waitingFor: {
+    sites: {
       count: 3,
       first: [
         { site: "s-0005", outcome: "applying", code: null },
@@ -190,9 +189,8 @@ export function rolling(now: number): Snapshot {
         { site: "s-0008", outcome: "notified", code: null },
       ],
     },
-    ...ALL_COUNTED,
-    offline: sampleOf("offline", "s-0007"),
-  };
+    absent: { ...ALL_COUNTED, offline: sampleOf("offline", "s-0007") },
+  });
   const doing = {
     ...RUN2,
     "s-0003": "runs2",
@@ -202,7 +200,7 @@ export function rolling(now: number): Snapshot {
     "s-0007": "offline",
     "s-0019": "offline",
   } as const;
-  return scene(doing, [seen(run, because)], now);
+  return scene(doing, [seen(run, held(because))], now);
 }
 
 /** The canary wave is done, but a site of the wave before it has become unhealthy. */
@@ -211,9 +209,9 @@ export function brokenLab(now: number): Snapshot {
   const ofCanary = <T>(value: T) => Object.fromEntries(canary.map((id) => [id, value]));
   const phase = { kind: "rolling", wave: 1, step: "gating", since: now - 42_000 } as const;
   const run = runFor({ ...DONE, "s-0001": "verifying", ...ofCanary("succeeded" as const) }, phase, now);
-  const figures = { wave: "lab", healthy: 1, of: 2, needed: 2, waitingFor: sampleOf("verifying", "s-0001") };
-  const because: RunStatus = { kind: "moving", broken: true, ...figures, ...ALL_COUNTED };
-  return scene({ ...RUN2, "s-0001": "broken2", ...ofCanary("runs2" as const) }, [seen(run, because)], now);
+  const figures = { wave: "lab", healthy: 1, of: 2, needed: 2, sites: sampleOf("verifying", "s-0001") };
+  const because: Reason = { kind: "broken", ...figures, absent: ALL_COUNTED };
+  return scene({ ...RUN2, "s-0001": "broken2", ...ofCanary("runs2" as const) }, [seen(run, held(because))], now);
 }
 
 /** The takeover would change the sites of the canary wave. */
@@ -224,8 +222,8 @@ export function unapproved(now: number): Snapshot {
     [...run.sites].map(([id, site]) => [id, site.wave === 1 ? { ...site, ...waiting } : site]),
   );
   const spec = { ...run.spec, prepare: { ready: "100%", approveTakeover: true } };
-  const because: RunStatus = { kind: "approval", wave: null, takeovers: true, given: [], needed: 1, notBy: "ada" };
-  return scene(RUN2, [seen({ ...run, spec, sites }, because)], now);
+  const because: Reason = { kind: "takeovers", ...WHOLE_RUN, notBy: "ada" };
+  return scene(RUN2, [seen({ ...run, spec, sites }, held(because))], now);
 }
 
 /** All online sites are healthy, and the gate waits for the soak time. */
@@ -238,7 +236,7 @@ export function soaking(now: number): Snapshot {
     "s-0007": "offline",
   } as const;
   const run = runFor(outcomes, { kind: "rolling", wave: 1, step: "soaking", since: now - 380_000 }, now);
-  const because: RunStatus = {
+  const because: Reason = {
     kind: "soaking",
     wave: "canary",
     healthy: 5,
@@ -246,9 +244,8 @@ export function soaking(now: number): Snapshot {
     needed: 5,
     shortestSeconds: 380,
     soakSeconds: 600,
-    waitingFor: sampleOf("pending"),
-    ...ALL_COUNTED,
-    offline: sampleOf("offline", "s-0007"),
+    sites: sampleOf("pending"),
+    absent: { ...ALL_COUNTED, offline: sampleOf("offline", "s-0007") },
   };
   const doing = {
     ...RUN2,
@@ -256,7 +253,7 @@ export function soaking(now: number): Snapshot {
     "s-0007": "offline",
     "s-0019": "offline",
   } as const;
-  return { ...scene(doing, [seen(run, because)], now), rollouts: before.rollouts };
+  return { ...scene(doing, [seen(run, held(because))], now), rollouts: before.rollouts };
 }
 
 /** The same with dry-run results of 5,000 shops, one of them an error. */
@@ -300,7 +297,7 @@ export const DIFF: Diff = {
  */
 export function paused(now: number): Snapshot {
   const failed = ["s-0005", "s-0006"].map((site) => ({ site, outcome: "reverted", code: "unhealthy" }) as const);
-  const why = { kind: "failures", wave: "canary", failed, ended: 4, over: "2%" } as const;
+  const because = failures(failed, { wave: "canary", ended: 4 });
   const run = runFor(
     {
       ...DONE,
@@ -310,7 +307,7 @@ export function paused(now: number): Snapshot {
       "s-0006": "reverted",
       "s-0007": "offline",
     },
-    { kind: "paused", because: reasonOfPause(why), since: now - 8_000 },
+    { kind: "paused", because, since: now - 8_000 },
     now,
   );
   const doing = {
@@ -327,7 +324,7 @@ export function paused(now: number): Snapshot {
   } as const;
   const refused = 'schema: unknown key "wavs" (rollouts/kiosk.yaml:4); did you mean waves?';
   return {
-    ...scene(doing, [seen({ ...run, milestones: { failed: now - 8_000 } }, { kind: "paused", why })], now),
+    ...scene(doing, [seen({ ...run, milestones: { failed: now - 8_000 } }, held(because))], now),
     rollouts: [...ROLLOUTS, { name: "kiosk", commit: "2f81c04", sha256: "00".repeat(32), version: null, refused }],
   };
 }

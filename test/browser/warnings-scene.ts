@@ -2,7 +2,8 @@ import type { FleetMember } from "../../hub/fleet/site.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import type { ReportItem } from "../../shared/contract/messages/report.ts";
-import { digestOf, sampleOf } from "../hub/rollout/samples.ts";
+import { completed } from "../hub/rollout/outlook.ts";
+import { digestOf } from "../hub/rollout/samples.ts";
 import { seen, siteOf } from "../hub/views/sample.ts";
 import { rootDocument } from "../support/fleet.ts";
 import { calm, runFor, short } from "./scenes.ts";
@@ -16,7 +17,7 @@ export function warnings(now: number): Snapshot {
     ...before,
     root: rootDocument({ number: 3, bundles }),
     members: before.members.map((member) => CHANGES[member.id]?.(member, now) ?? member),
-    runs: [...before.runs, seen(run, { kind: "completed", healthy: 24, of: 24, behind: sampleOf("pending") })],
+    runs: [...before.runs, seen(run, completed({ healthy: 24, of: 24 }))],
   };
 }
 

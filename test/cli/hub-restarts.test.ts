@@ -67,9 +67,8 @@ function skerry(line: string): { out: string[]; err: string[]; code: Promise<num
 }
 
 function completeRun(): void {
-  const because = { kind: "completed", healthy: 1, of: 1, behind: { count: 0, first: [] } } as const;
   hub.show({
-    runs: hub.read().runs.map(({ run }) => seen({ ...run, phase: { kind: "completed", at: NOW } }, because)),
+    runs: hub.read().runs.map(({ run }) => seen({ ...run, phase: { kind: "completed", at: NOW } })),
   });
 }
 

@@ -12,10 +12,10 @@ import { type Api } from "../../hub/http/server.ts";
 import type { RolloutFile } from "../../hub/repository/repository-state.ts";
 import type { Phase } from "../../hub/rollout/model/run.ts";
 import type { SeenRollout } from "../../hub/rollout/model/seen-rollout.ts";
-import { reasonOfPause } from "../../hub/rollout/status/api-status.ts";
 import { AppError } from "../../shared/errors.ts";
 import { rollingHub, type ScriptedHub } from "../hub/http/hub.ts";
 import { startApi } from "../hub/http/start-api.ts";
+import { failures, held } from "../hub/rollout/outlook.ts";
 import { memberOf, targetOf } from "../hub/rollout/samples.ts";
 import { NOW, runOf, seen, siteOf } from "../hub/views/sample.ts";
 import { BY_ADA, ShopLab, SOAKING } from "../hub/views/shop-lab.ts";
@@ -58,8 +58,7 @@ async function skerryOf(...args: string[]) {
 function become(phase: Phase): void {
   const [one] = hub.read().runs;
   if (one === undefined) throw new Error("no run");
-  const because = { kind: "completed", healthy: 1, of: 1, behind: { count: 0, first: [] } } as const;
-  hub.show({ runs: [seen({ ...one.run, phase }, because)] });
+  hub.show({ runs: [seen({ ...one.run, phase })] });
 }
 
 test("ls lists rollouts with the status of their latest run", async () => {
@@ -165,13 +164,10 @@ test("watch prints each new status until the run ends or the time is over", asyn
 test("a failed watch ends with the site's own cause, which arrives after the pause", async () => {
   const watching = await startWatch();
   const failed = [{ site: "s-1", outcome: "reverted", code: "unhealthy" } as const];
-  const because = { kind: "failures", wave: "lab", failed, ended: 1, over: "2%" } as const;
-  const run = runOf(
-    { "s-1": [0, "failed"] },
-    { phase: { kind: "paused", because: reasonOfPause(because), since: NOW } },
-  );
+  const because = failures(failed);
+  const run = runOf({ "s-1": [0, "failed"] }, { phase: { kind: "paused", because, since: NOW } });
   const member = siteOf("s-1");
-  hub.show({ members: [member], runs: [seen(run, { kind: "paused", why: because })] });
+  hub.show({ members: [member], runs: [seen(run, held(because))] });
   const before = hub.reads;
   await waitUntil(() => hub.reads > before);
   const refusals = [{ bundle: "pos", digest: targetOf(2).digest.slice(0, 32), words: 'secret "terminal" not found' }];
@@ -206,8 +202,7 @@ function addRun(version: string, phase: Phase): void {
   const [one] = hub.read().runs;
   if (one === undefined) throw new Error("no run");
   const run = { ...one.run, id: "pos-3", phase, target: { ...one.run.target, version } };
-  const because = { kind: "completed", healthy: 1, of: 1, behind: { count: 0, first: [] } } as const;
-  hub.show({ runs: [...hub.read().runs, seen(run, because)] });
+  hub.show({ runs: [...hub.read().runs, seen(run)] });
 }
 
 /** Starts `watch`, and waits for its first request. */

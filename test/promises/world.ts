@@ -2,7 +2,6 @@ import { setImmediate } from "node:timers/promises";
 import type { AgentStore } from "../../agent/store/store.ts";
 import type { Engine } from "../../hub/engine/engine.ts";
 import type { StoredRun } from "../../hub/rollout/model/stored-run.ts";
-import { apiReason } from "../../hub/rollout/status/api-status.ts";
 import type { Batch } from "../../hub/store/store.ts";
 import { formatTimestamp, type LabelSelector } from "../../shared/contract/documents/schema-types.ts";
 import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
@@ -310,7 +309,7 @@ export class World {
       runs: new Map(),
       committed: (_: string, { runs = [] }: Batch) => {
         for (const { run } of runs) {
-          const phase = `${run.phase.kind} ${"because" in run.phase ? apiReason(run.phase.because).kind : ""}`;
+          const phase = `${run.phase.kind} ${"because" in run.phase ? run.phase.because.kind : ""}`;
           this.hasNewPhase ||= this.phases.get(run.id) !== phase;
           this.phases.set(run.id, phase);
           this.noteOpening(run);

@@ -1,5 +1,4 @@
 import { type Verdict } from "../../../shared/contract/api/fleet.ts";
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { ROLLOUT_WARNINGS } from "../../../shared/contract/api/standing.ts";
 import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { TRANSPORTS } from "../../../shared/contract/messages/site-network.ts";
@@ -13,6 +12,7 @@ import { allRuns, type RunSnapshot, type Snapshot } from "../../views/snapshot.t
 import { crashMetrics } from "./crash-metrics.ts";
 import { findingMetrics } from "./finding-metrics.ts";
 import { increment } from "./increment.ts";
+import { waitLabel } from "./wait-label.ts";
 
 export const metric = metricsOf("skerry_hub");
 
@@ -68,8 +68,8 @@ function rolloutMetrics(last: readonly RunSnapshot[]): string[] {
     const { bundle, version } = target;
     return [{ rollout, bundle, version, phase: phase.kind }, 1];
   });
-  const waits = last.flatMap(({ run, status }): Sample[] => {
-    const reason = waitReason(status);
+  const waits = last.flatMap(({ run, heldBy }): Sample[] => {
+    const reason = waitLabel(run.phase, heldBy);
     return reason === null ? [] : [[{ rollout: run.rollout, reason }, phaseSince(run) / 1000]];
   });
   const sites = last.flatMap(({ run }) => {
@@ -94,24 +94,6 @@ function rolloutMetrics(last: readonly RunSnapshot[]): string[] {
       judged("needsPerson"),
     ),
   ];
-}
-
-/**
- * Returns what the run waits for, or null if it has ended. For a paused run, the result names the
- * reason of the pause.
- */
-function waitReason(status: RunStatus): string | null {
-  switch (status.kind) {
-    case "completed":
-    case "reverted":
-    case "aborted":
-    case "superseded":
-      return null;
-    case "paused":
-      return `paused-${"crashes" in status.why ? "crashes" : status.why.kind}`;
-    default:
-      return status.kind;
-  }
 }
 
 function countVersions(snapshot: Snapshot): Sample[] {

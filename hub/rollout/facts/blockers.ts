@@ -1,11 +1,10 @@
-import type { BlockingRun } from "../../../shared/contract/api/run-status.ts";
 import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
 import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { PauseEntry } from "../../fleet/pause-entry.ts";
 import type { Fleet } from "../../fleet/site.ts";
 import { hasSafeguard } from "../model/purpose.ts";
-import { type Reason, WHOLE_RUN } from "../model/reason.ts";
+import { type BlockingRun, type Reason, WHOLE_RUN } from "../model/reason.ts";
 import {
   isFinal,
   isStopped,

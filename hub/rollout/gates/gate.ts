@@ -1,9 +1,8 @@
-import type { NotCounted } from "../../../shared/contract/api/run-status.ts";
 import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import type { Fleet } from "../../fleet/site.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
-import type { Reason } from "../model/reason.ts";
+import type { NotCounted, Reason } from "../model/reason.ts";
 import type { Run } from "../model/run.ts";
 
 /**

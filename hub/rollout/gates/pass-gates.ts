@@ -8,9 +8,9 @@ import { type BundleFacts, isFromBackup, type RunFacts } from "../facts/bundle-f
 import { preparesFirst } from "../facts/dry-run.ts";
 import { stopsOf } from "../facts/history.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
-import type { GateStatus, Held } from "../model/gate-status.ts";
+import type { Completion, RunOutlook, SiteSummary } from "../model/outlook.ts";
 import { hasSafeguard } from "../model/purpose.ts";
-import type { Reason } from "../model/reason.ts";
+import type { Reason, ReasonKind } from "../model/reason.ts";
 import { enterWave, hasPause, openWave, type Revert, type Run, withPause } from "../model/run.ts";
 import { NEVER_COUNTED, UPDATING } from "../model/site-progress.ts";
 import { withRevert } from "../requests/record-revert.ts";
@@ -23,10 +23,10 @@ import { offlineGate } from "./wave-gate.ts";
 import { waveSites } from "./wave-sites.ts";
 
 /**
- * Holds either the run with one more fact, such as the next open wave, or the status in which the
- * run waits.
+ * Holds either the run with one more fact, such as the next open wave, or the outlook with which
+ * the run waits.
  */
-export type Transition = { run: Run } | { status: GateStatus };
+export type Transition = { run: Run } | RunOutlook;
 
 export interface GateContext {
   facts: BundleFacts;
@@ -39,6 +39,9 @@ export interface GateContext {
 }
 
 const NOT_BACK = SITE_OUTCOMES.filter((outcome) => outcome !== "reverted");
+
+/** These waits count no sites of a wave, so it does not matter which sites are excused. */
+const WITHOUT_WAVE_COUNTS: ReadonlySet<ReasonKind> = new Set(["preparing", "approval", "takeovers", "after", "queued"]);
 
 /** Begins the run, or returns null if it may not begin yet. No report from a site is needed. */
 export function begin({ run, blockers }: RunFacts, { facts, reconnecting }: GateContext): Run | null {
@@ -58,23 +61,26 @@ export function passGate(seen: RunFacts, counts: SiteCounts, context: GateContex
     const isDone = revert.finishedAt !== undefined && counts.count(null, NOT_BACK, ["rollback"]) === 0;
     if (restore === undefined || isDone || !isFromBackup(revert.term, run.rollout, facts))
       return followRevert(run, revert, counts, context);
-    return { status: { kind: "held", heldBy: [reasonOf(restore)], ...excusedSites(run, counts) } };
+    return { heldBy: [reasonOf(restore)], siteSummary: excusedSites(run, counts) };
   }
-  if (stage.kind === "completed" && restore === undefined) return { status: completedStatus(seen, counts, facts) };
+  if (stage.kind === "completed" && restore === undefined)
+    return { heldBy: [], siteSummary: completedSites(seen, counts, facts) };
   // Failures count during a pause too, but not after a restore, when the reports may be outdated.
   const judged = restore === undefined && reconnecting === null ? judge(seen, counts, context) : [];
   if ("run" in judged) return judged;
   const paused = afterPauses(run, judged.filter(isPause), context);
   if (paused !== run) return { run: paused };
-  const [first, ...others] = [
+  const heldBy = [
     ...reasonsOfBlockers(blockers),
     ...(reconnecting === null ? judged.filter((reason) => !isPause(reason)) : afterStart(seen, counts, context)),
   ];
+  const [first] = heldBy;
   if (first === undefined) return { run: enterWave(run, (openWave(run) ?? -1) + 1, facts.now) };
-  const held: Held = { kind: "held", heldBy: [first, ...others], ...excusedSites(run, counts) };
-  if (!isPause(first)) return { status: held };
+  const excused = WITHOUT_WAVE_COUNTS.has(first.kind) ? {} : excusedSites(run, counts);
+  if (!isPause(first)) return { heldBy, siteSummary: excused };
   const finishing = counts.sample(null, ["applying", "verifying"]);
-  return { status: { ...held, ...(finishing.count > 0 && { finishing }), ...sitesKeeping(run, counts, facts) } };
+  const keeping = sitesKeeping(run, counts, facts);
+  return { heldBy, siteSummary: { ...excused, ...(finishing.count > 0 && { finishing }), ...keeping } };
 }
 
 /** The gates of a wave's entry are asked once everything before that wave is done. */
@@ -118,7 +124,7 @@ function reasonsOfBlockers(blockers: readonly Blocker[]): Reason[] {
   return [...pauses, ...waits];
 }
 
-function excusedSites({ plan }: Run, counts: SiteCounts): Pick<Held, "excused"> {
+function excusedSites({ plan }: Run, counts: SiteCounts): Pick<SiteSummary, "excused"> {
   const excused = plan.waves.flatMap((_, index) => waveSites(index, counts).excused.map(({ site }) => site));
   return excused.length === 0 ? {} : { excused };
 }
@@ -159,26 +165,31 @@ function followRevert(run: Run, revert: Revert, counts: SiteCounts, { facts }: G
   const left = counts.list(null, ["ineligible"], ["stays"]).map(({ site }) => site);
   const rolledBack = counts.count(null, ["reverted"], ["rollback"]);
   const behind = counts.sample(null, NOT_BACK, ["rollback"]);
-  const kind = revert.finishedAt === undefined ? "reverting" : "reverted";
-  const figures = { back: rolledBack, of: rolledBack + behind.count + left.length, behind, left, jobs: revert.jobs };
-  return { status: { kind, why: revert.because, ...figures, ...sitesKeeping(run, counts, facts) } };
+  const rollback = {
+    because: revert.because,
+    back: rolledBack,
+    of: rolledBack + behind.count + left.length,
+    behind,
+    left,
+    jobs: revert.jobs,
+  };
+  return { heldBy: [], siteSummary: { rollback, ...sitesKeeping(run, counts, facts) } };
 }
 
-function completedStatus({ run, blockers }: RunFacts, counts: SiteCounts, facts: BundleFacts): GateStatus {
+function completedSites({ run, blockers }: RunFacts, counts: SiteCounts, facts: BundleFacts): SiteSummary {
   const healthy = counts.count(null, ["succeeded"]);
   const unfinished = SITE_OUTCOMES.filter((outcome) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
   const behind = counts.sample(null, unfinished);
   const isHeldBack = behind.count > 0 && blockers.some(isOfFleet);
   const stop = blockers.find(isStop);
   const byDrive = countByDrive(run, counts, facts);
-  return {
-    kind: "completed",
+  const completion: Completion = {
     healthy,
     of: healthy + behind.count,
     behind,
-    ...excusedSites(run, counts),
     ...(byDrive && { byDrive }),
     ...(isHeldBack && { fleetPaused: true }),
-    ...(stop !== undefined && { stopped: stop.reason, ...sitesKeeping(run, counts, facts) }),
+    ...(stop && { stopped: stop.reason }),
   };
+  return { completion, ...excusedSites(run, counts), ...(stop && sitesKeeping(run, counts, facts)) };
 }

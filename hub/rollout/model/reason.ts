@@ -1,4 +1,4 @@
-import type { BlockingRun, Failure, NotCounted, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import type { Failure, SiteSample } from "../../../shared/contract/api/run-status.ts";
 import type { Loss } from "../../../shared/contract/messages/losses.ts";
 
 /**
@@ -20,6 +20,20 @@ interface Subject {
   checkAt?: number;
   /** Is set if the sites and the figures cover only what a person with a limited role may see. */
   partial?: true;
+}
+
+/** Lists the sites that the gate does not count at the moment. */
+export type NotCounted = Record<"offline" | "held" | "deferred", SiteSample>;
+
+/**
+ * Names a run of another rollout that goes first, because it updates some of the same sites.
+ * `sites` counts the shared sites, and `site` is the first of them.
+ */
+export interface BlockingRun {
+  run: string;
+  rollout: string;
+  site: string;
+  sites: number;
 }
 
 /** `needed` of the `of` sites that count must be healthy. */

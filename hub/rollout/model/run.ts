@@ -245,6 +245,9 @@ export type Phase =
   | { kind: "aborted"; who: string; reason: string; at: number }
   | { kind: "superseded"; by: string; at: number };
 
+/** The phase names this as the successor of a run whose rollout has ended. */
+export const NO_SUCCESSOR = "";
+
 /** Returns true if no command can continue the run. Sites may still catch up to its version. */
 export function isFinal({ abort, superseded }: Pick<Run, "abort" | "superseded">): boolean {
   return abort !== undefined || superseded !== undefined;

@@ -3,7 +3,8 @@ import { isAllowedByRecord } from "../../../shared/waves/eligibility.ts";
 import { claims, runsRemoval } from "../desired/membership.ts";
 import { type BundleFacts, newestOfFile, type RunFacts } from "../facts/bundle-facts.ts";
 import type { SiteState } from "../facts/evidence.ts";
-import type { GateStatus } from "../model/gate-status.ts";
+import { FINAL_OUTLOOK, type RunOutlook } from "../model/outlook.ts";
+import { NO_SITES } from "../model/reason.ts";
 import { hasEnded, isStopped, type Run } from "../model/run.ts";
 import { supersededBy } from "./apply-verb.ts";
 
@@ -42,11 +43,11 @@ const UPDATED = new WeakMap<Run["sites"], number>();
 
 /**
  * A run that had completed stays completed when its rollout ends, because scripts read that from
- * the exit code of `skerry rollout status`. Returns null for every other run.
+ * the exit code of `skerry rollout status`.
  */
-export function statusAfterEnd(run: Run): GateStatus | null {
-  if (!hasEnded(run) || isStopped(run) || run.stage.kind !== "completed") return null;
+export function outlookOfFinalRun(run: Run): RunOutlook {
+  if (!hasEnded(run) || isStopped(run) || run.stage.kind !== "completed") return FINAL_OUTLOOK;
   const healthy = UPDATED.get(run.sites) ?? [...run.sites].filter(([, each]) => each.outcome === "succeeded").length;
   UPDATED.set(run.sites, healthy);
-  return { kind: "completed", healthy, of: healthy, behind: { count: 0, first: [] } };
+  return { heldBy: [], siteSummary: { completion: { healthy, of: healthy, behind: NO_SITES } } };
 }

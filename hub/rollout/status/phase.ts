@@ -1,32 +1,30 @@
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
-import { type GateStatus, reasonsOf } from "../model/gate-status.ts";
-import { type Milestones, openWave, type Phase, type Run } from "../model/run.ts";
-import { NO_SUCCESSOR } from "./api-status.ts";
+import type { RunOutlook } from "../model/outlook.ts";
+import { type Milestones, NO_SUCCESSOR, openWave, type Phase, type Run } from "../model/run.ts";
 import { blamesVersion, describePause, isPause, rowOf } from "./reasons.ts";
 
-/**
- * Returns the run with the phase that shows this status, or the same object if the phase is
- * unchanged.
- */
-export function withPhase(run: Run, status: GateStatus, now: number): Run {
-  const phase = phaseOf(run, status, now);
+/** Returns the run with the phase of this outlook, or the same object if it has that phase. */
+export function withPhase(run: Run, outlook: RunOutlook, now: number): Run {
+  const phase = phaseOf(run, outlook, now);
   if (equalJson(identityOf(run.phase), identityOf(phase))) return run;
   const reached = milestoneOf(phase);
   const isFirst = reached !== null && run.milestones?.[reached] === undefined;
   return { ...run, phase, ...(isFirst && { milestones: { ...run.milestones, [reached]: now } }) };
 }
 
-function phaseOf(run: Run, status: GateStatus, now: number): Phase {
-  const { stage, phase, superseded } = run;
+function phaseOf(run: Run, { heldBy: [first], siteSummary }: RunOutlook, now: number): Phase {
+  const { stage, phase, superseded, revert } = run;
   if (run.abort !== undefined)
     return { kind: "aborted", who: run.abort.who, reason: run.abort.reason, at: run.abort.at };
-  if (superseded !== undefined && status.kind !== "completed")
+  if (superseded !== undefined && siteSummary.completion === undefined)
     return { kind: "superseded", by: superseded.by ?? NO_SUCCESSOR, at: superseded.at };
-  const [first] = reasonsOf(status);
   if (first !== undefined && isPause(first)) return { kind: "paused", because: first, since: now };
-  if (status.kind === "reverting") return { kind: status.kind, because: status.why, since: now };
-  if (status.kind === "reverted") return { kind: "reverted", because: status.why, at: run.revert?.finishedAt ?? now };
+  if (revert !== undefined) {
+    const { because, finishedAt } = revert;
+    return finishedAt === undefined
+      ? { kind: "reverting", because, since: now }
+      : { kind: "reverted", because, at: finishedAt };
+  }
   if (stage.kind === "planned" || stage.kind === "completed") return stage;
   const wave = openWave(run);
   if (wave === null) return { kind: "preparing", since: now };
@@ -54,13 +52,4 @@ function milestoneOf(phase: Phase): keyof Milestones | null {
 /** Returns when the phase, or the current step of the phase, started. */
 export function phaseSince({ phase, startedAt }: Pick<Run, "phase" | "startedAt">): number {
   return "since" in phase ? phase.since : "at" in phase ? phase.at : startedAt;
-}
-
-/** Returns the status of a run that was aborted or superseded. */
-export function finalStatus({
-  abort,
-  superseded,
-}: Pick<Run, "abort" | "superseded">): Extract<RunStatus, { kind: "aborted" | "superseded" }> {
-  if (abort !== undefined) return { kind: "aborted", who: abort.who, reason: abort.reason };
-  return { kind: "superseded", by: superseded?.by ?? NO_SUCCESSOR };
 }

@@ -1,9 +1,9 @@
 /** These types describe a row of the table of reasons. */
-import type { NotCounted, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import type { SiteSample } from "../../../shared/contract/api/run-status.ts";
 import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import type { RunCause } from "../../../shared/findings/fleet-findings.ts";
 import { revertCommand } from "../../../shared/texts/revert-advice.ts";
-import type { Figures, Reason, ReasonKind } from "../model/reason.ts";
+import type { Figures, NotCounted, Reason, ReasonKind } from "../model/reason.ts";
 import type { Run } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
 import { revertFactsOf } from "./revert-facts.ts";

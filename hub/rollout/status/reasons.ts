@@ -3,10 +3,10 @@
  * `model/reason.ts`, a row in one part of this table, and a gate in `gates/gate-list.ts`.
  */
 import type { Verdict } from "../../../shared/contract/api/fleet.ts";
-import type { RunStatus, SentenceView } from "../../../shared/contract/api/run-status.ts";
+import type { SentenceView } from "../../../shared/contract/api/run-status.ts";
 import type { RunCause } from "../../../shared/findings/fleet-findings.ts";
 import { type Reason, type ReasonKind, WHOLE_RUN } from "../model/reason.ts";
-import type { Pause, Run } from "../model/run.ts";
+import type { Pause, Phase, Run } from "../model/run.ts";
 import { BLOCKER_REASONS } from "./blocker-reasons.ts";
 import { PAUSE_REASONS } from "./pause-reasons.ts";
 import type { Details, OwnView, PauseRow, Row, Rows } from "./reason-row.ts";
@@ -48,6 +48,21 @@ function leading(heldBy: readonly Reason[]): Reason[] {
   return pauses.length > 0 ? pauses : heldBy.slice(0, 1);
 }
 
+/** Returns true if the run waits for an approval, and for nothing before that. */
+export function waitsForApproval([first]: readonly Reason[]): boolean {
+  return first?.kind === "approval" || first?.kind === "takeovers";
+}
+
+/**
+ * Returns the reason whose counts stand for the run. That is the first one, but a mere doubt does
+ * not hide a wave that is certainly broken or in conflict.
+ */
+export function countingReason(heldBy: readonly Reason[]): Reason | undefined {
+  const [first] = heldBy;
+  const isDoubt = first?.kind === "rolling-back" || (first?.kind === "suspect" && first.trouble !== "harm");
+  return (isDoubt && heldBy.find(({ kind }) => kind === "broken" || kind === "conflict")) || first;
+}
+
 /** Returns null if the run does not need a person, and does not wait for sites in trouble. */
 export function findingOf(heldBy: readonly Reason[]): RunCause | null {
   const found = leading(heldBy).flatMap((reason) => {
@@ -57,16 +72,16 @@ export function findingOf(heldBy: readonly Reason[]): RunCause | null {
   return found.includes("run-failed") ? "run-failed" : (found[0] ?? null);
 }
 
-const STOPPED: ReadonlySet<RunStatus["kind"]> = new Set(["reverting", "reverted", "aborted"]);
+const STOPPED: ReadonlySet<Phase["kind"]> = new Set(["reverting", "reverted", "aborted"]);
 
 /**
  * Decides whether a run has failed, and whether it needs a person. The web UI, the command line,
  * alerts and commit statuses all use this answer, so that they cannot disagree.
  */
-export function judgeRun({ status, heldBy }: { status: RunStatus; heldBy: readonly Reason[] }): Verdict {
+export function judgeRun({ run, heldBy }: { run: Pick<Run, "phase">; heldBy: readonly Reason[] }): Verdict {
   const finding = findingOf(heldBy);
   return {
-    hasFailed: STOPPED.has(status.kind) || finding === "run-failed" || finding === "run-conflict",
+    hasFailed: STOPPED.has(run.phase.kind) || finding === "run-failed" || finding === "run-conflict",
     needsPerson: leading(heldBy).some((reason) => ["asks", "pauses"].includes(rowOf(reason).effect)),
   };
 }

@@ -1,9 +1,9 @@
-import type { Failure, FinishedJob, RunStatus, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import type { Failure, FinishedJob, SiteSample } from "../../../shared/contract/api/run-status.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { isOrAre, sitesOf } from "../../../shared/texts/site-health.ts";
+import type { Completion, Rollback, RunOutlook, SiteSummary } from "../model/outlook.ts";
 import type { Reason } from "../model/reason.ts";
-import type { Revert, Run } from "../model/run.ts";
-import { NO_SUCCESSOR, reasonOfPause } from "./api-status.ts";
+import { NO_SUCCESSOR, type Phase, type Revert, type Run } from "../model/run.ts";
 import { type Details, NO_DETAILS } from "./reason-row.ts";
 import { describePause, isPause, pauseDetails, reasonSentences } from "./reasons.ts";
 import { aboutSites, joinSentences, type Sentence } from "./sentences.ts";
@@ -19,33 +19,8 @@ import {
 } from "./site-texts.ts";
 import { atLastVisit } from "./wait-reasons.ts";
 
-/** `heldBy` is empty if the run has completed, was reverted, or has ended. */
-export interface RunOutlook {
-  status: RunStatus;
-  heldBy: readonly Reason[];
-}
-
-type End = "reverting" | "reverted" | "completed" | "aborted" | "superseded";
-type StatusOf<Kind> = Extract<RunStatus, { kind: Kind }>;
-
-/** Builds the sentences for a run that nothing holds. A `partial` status counts only some sites. */
-const SENTENCES: { [Kind in End]: (status: StatusOf<Kind>, details: Details) => Sentence[] } = {
-  reverting: (status, details) => rollback("Reverting", status, details),
-  reverted: (status, details) => rollback("Reverted", status, details),
-  completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, excused, byDrive, partial }, details) => [
-    // The run may have completed months ago, so it does not vouch for the health of its sites.
-    byDrive
-      ? `Completed, and ready for USB drives. ${atLastVisit(byDrive)}`
-      : `Completed${healthy + details.unhealthy === 0 && of > 0 ? ", but now" : ":"} ${updatedSites(healthy + details.unhealthy, of, { ...details, hasOtherTrouble: true })}`,
-    sitesBehind(notUpdated(without(behind, excused), details), fleetPaused || stopped ? null : details.version),
-    fleetPaused && "The fleet is paused",
-    stopped && `The version is stopped ${describePause(reasonOfPause(stopped), { version: details.version, partial })}`,
-    keepingIt(keeping),
-    partial && ONLY_OWN,
-  ],
-  aborted: ({ who, reason }) => [`Aborted by ${who}: ${reason}`],
-  superseded: ({ by }) => [describeSuccessor(by)],
-};
+/** The sentences about a run follow from its phase and its outlook. */
+export type DescribedRun = RunOutlook & { run: Pick<Run, "phase"> };
 
 export function describeSuccessor(by: string | null = null): string {
   return by === null || by === NO_SUCCESSOR
@@ -56,24 +31,50 @@ export function describeSuccessor(by: string | null = null): string {
 const ONLY_OWN = "Only your sites are counted";
 
 /** Says what has happened to a run and what it waits for, in whole sentences on one line. */
-export function describeStatus(outlook: RunOutlook, details: Partial<Details> = {}): string {
-  return joinSentences(statusSentences(outlook, details));
+export function describeStatus(described: DescribedRun, details: Partial<Details> = {}): string {
+  return joinSentences(statusSentences(described, details));
 }
 
-export function statusSentences({ status, heldBy }: RunOutlook, known: Partial<Details>): Sentence[] {
+export function statusSentences({ run, heldBy, siteSummary }: DescribedRun, known: Partial<Details>): Sentence[] {
   const details = { ...NO_DETAILS, ...known };
   const [first, ...others] = heldBy;
-  if (first === undefined)
-    return (SENTENCES[status.kind as End] as (status: RunStatus, details: Details) => Sentence[])(status, details);
+  if (first === undefined) return endSentences(run.phase, siteSummary, details);
   // The further reasons of a wave have the same sites, so one sentence is enough for each.
-  if (status.kind !== "paused")
+  if (!isPause(first))
     return [...reasonSentences(first, details), ...others.map((other) => also(reasonSentences(other, details)[0]))];
-  const { finishing, keeping } = status;
+  const { finishing, keeping } = siteSummary;
   return [
     ...reasonSentences(first, details),
     ...others.filter(isPause).map((other) => `It is also paused ${describePause(other, details)}`),
     keepingIt(keeping),
     finishing && aboutSample(finishing, withOutcome, (names) => `${names} may still finish`),
+  ];
+}
+
+/** Builds the sentences for a run that nothing holds. */
+function endSentences(phase: Phase, summary: SiteSummary, details: Details): Sentence[] {
+  const { completion, rollback } = summary;
+  if (completion !== undefined) return completionSentences(completion, summary, details);
+  if (rollback !== undefined) return rollbackSentences(phase.kind === "reverting", rollback, summary, details);
+  if (phase.kind === "aborted") return [`Aborted by ${phase.who}: ${phase.reason}`];
+  return phase.kind === "superseded" ? [describeSuccessor(phase.by)] : [];
+}
+
+function completionSentences(
+  { healthy, of, behind, fleetPaused, stopped, byDrive, partial }: Completion,
+  { excused, keeping }: SiteSummary,
+  details: Details,
+): Sentence[] {
+  return [
+    // The run may have completed months ago, so it does not vouch for the health of its sites.
+    byDrive
+      ? `Completed, and ready for USB drives. ${atLastVisit(byDrive)}`
+      : `Completed${healthy + details.unhealthy === 0 && of > 0 ? ", but now" : ":"} ${updatedSites(healthy + details.unhealthy, of, { ...details, hasOtherTrouble: true })}`,
+    sitesBehind(notUpdated(without(behind, excused), details), fleetPaused || stopped ? null : details.version),
+    fleetPaused && "The fleet is paused",
+    stopped && `The version is stopped ${describePause(stopped, { version: details.version })}`,
+    keepingIt(keeping),
+    partial && ONLY_OWN,
   ];
 }
 
@@ -88,13 +89,12 @@ export function describeRevert(why: Reason, options?: Parameters<typeof describe
   return why.kind === "file" ? `because ${why.message}` : describePause(why, options);
 }
 
-function rollback(
-  phase: string,
-  status: StatusOf<"reverting" | "reverted">,
+function rollbackSentences(
+  isUnderWay: boolean,
+  { because, back, of, behind, left, jobs, partial }: Rollback,
+  { keeping }: SiteSummary,
   { version, rolledBackTo, hasUnchangedSites }: Details,
 ): Sentence[] {
-  const { back, of, behind, left, jobs, keeping, partial } = status;
-  const why = reasonOfPause(status.why);
   // The run also waits for the answer of a site that had already rolled back by itself.
   const done = behind.count > 0 ? "confirmed the rollback" : "rolled back";
   const versions = rolledBackTo.join(" or ");
@@ -103,10 +103,10 @@ function rollback(
       ? `${isOrAre(back)} on ${versions || "the previous version"}`
       : `${back === 1 ? "has" : "have"} ${done}${versions && ` to ${versions}`}`;
   return [
-    `${phase} ${describeRevert(why, { version, partial })}`,
-    ...pauseDetails(why),
+    `${isUnderWay ? "Reverting" : "Reverted"} ${describeRevert(because, { version, partial })}`,
+    ...pauseDetails(because),
     of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${result}`,
-    status.kind === "reverting"
+    isUnderWay
       ? waitingFor(behind)
       : aboutSample(
           behind,

@@ -1,8 +1,10 @@
 /** These functions name sites in the sentences about a run. */
-import type { Failure, NotCounted, SiteSample } from "../../../shared/contract/api/run-status.ts";
+
+import type { Failure, SiteSample } from "../../../shared/contract/api/run-status.ts";
 import { downloadsImages, UNAPPROVED } from "../../../shared/contract/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { isOrAre, sitesOf } from "../../../shared/texts/site-health.ts";
+import type { NotCounted } from "../model/reason.ts";
 import { CORDONED, UNTESTED } from "../model/site-progress.ts";
 import { MAX_NAMES, type Sentence } from "./sentences.ts";
 

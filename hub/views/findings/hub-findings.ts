@@ -35,13 +35,15 @@ export function hubFindings(snapshot: Snapshot, rollouts: readonly RolloutView[]
   const runs = snapshot.runs
     .filter(({ run }) => !isFinal(run))
     .map((seen) => {
-      const [{ run, status, heldBy, blockers = [] }, late] = [seen, lateSince(seen, snapshot)];
+      const [{ run, siteSummary, heldBy, blockers = [] }, late] = [seen, lateSince(seen, snapshot)];
       const [first] = heldBy;
       return {
         id: run.id,
         rollout: run.rollout,
         bundle: run.target.bundle,
-        status,
+        phase: run.phase.kind,
+        ...(siteSummary.keeping && { keeping: siteSummary.keeping }),
+        queuedBehind: first?.kind === "queued" ? first.first.run : undefined,
         cause: late === undefined ? findingOfRun(seen, snapshot) : ("run-late" as const),
         blockers: [...blockers],
         since: formatTimestamp(late ?? (first?.kind === "suspect" ? first.since : phaseSince(run))),

@@ -1,9 +1,10 @@
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { isOrAre } from "../../../shared/texts/site-health.ts";
 import type { FleetMember } from "../../fleet/site.ts";
+import type { RunOutlook } from "../../rollout/model/outlook.ts";
 import type { Run } from "../../rollout/model/run.ts";
 import { type EarlierTrouble, UNTESTED } from "../../rollout/model/site-progress.ts";
+import { countingReason } from "../../rollout/status/reasons.ts";
 import { aboutSites, type Sentence } from "../../rollout/status/sentences.ts";
 import { siteExplanation } from "../failures/failure-reasons.ts";
 
@@ -12,14 +13,19 @@ import { siteExplanation } from "../failures/failure-reasons.ts";
 const MAX_TROUBLES = 3;
 
 /** `versions` maps short digests to version names. */
-export function excusedSentences(status: RunStatus, run: Run, versions: ReadonlyMap<string, string>): Sentence[] {
+export function excusedSentences(
+  { heldBy, siteSummary: { excused = [] } }: RunOutlook,
+  run: Run,
+  versions: ReadonlyMap<string, string>,
+): Sentence[] {
   const troubleAt = (site: string) => {
     const { unhealthyBefore: trouble, code, why = "" } = run.sites.get(site) ?? {};
     if (code === UNTESTED) return why;
     return `${trouble?.workload} was already unhealthy there with ${versionOf(trouble, versions)}`;
   };
-  const excused = "excused" in status ? (status.excused ?? []) : [];
-  const stopped = "deferred" in status ? status.deferred.first.filter(({ code }) => code === UNTESTED) : [];
+  const reason = countingReason(heldBy);
+  const deferred = reason !== undefined && "absent" in reason ? reason.absent.deferred.first : [];
+  const stopped = deferred.filter(({ code }) => code === UNTESTED);
   return [...Map.groupBy([...excused, ...stopped.map(({ site }) => site)], troubleAt)]
     .toSorted(([, a], [, b]) => b.length - a.length)
     .slice(0, MAX_TROUBLES)

@@ -11,7 +11,7 @@ import { isRollbackRun, keepsVersions } from "../../rollout/model/purpose.ts";
 import { isFinal, lastOpenedWave, type Run, soakOf } from "../../rollout/model/run.ts";
 import { NEVER_COUNTED, type SiteProgress } from "../../rollout/model/site-progress.ts";
 import { missingApproval } from "../../rollout/requests/approvals.ts";
-import { judgeRun, rowOf } from "../../rollout/status/reasons.ts";
+import { judgeRun, rowOf, waitsForApproval } from "../../rollout/status/reasons.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "../snapshot.ts";
 
 export interface ForecastFacts
@@ -94,8 +94,8 @@ export function completions(snapshot: Pick<Snapshot, "runs" | "archive">) {
 }
 
 function goesOnAt(seen: RunSnapshot, completed: readonly Completion[], now: number): Course["from"] {
-  const { status, heldBy } = seen;
-  if (status.kind !== "approval" && judgeRun(seen).needsPerson) return "person";
+  const { heldBy } = seen;
+  if (!waitsForApproval(heldBy) && judgeRun(seen).needsPerson) return "person";
   if (heldBy.some((reason) => rowOf(reason).effect === "doubts")) return "sites";
   let time = now;
   for (const wait of heldBy) {

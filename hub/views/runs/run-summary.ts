@@ -1,6 +1,5 @@
 import type { CrashesView } from "../../../shared/contract/api/crashes.ts";
 import type { HealthCounts, RunView } from "../../../shared/contract/api/fleet.ts";
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { healthOfState } from "../../../shared/findings/site-state.ts";
 import { hasNotStarted } from "../../../shared/texts/code-text.ts";
@@ -12,6 +11,7 @@ import { commitsOf, versionKey } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
+import type { RunOutlook, SiteSummary } from "../../rollout/model/outlook.ts";
 import { guardsOwnValues } from "../../rollout/model/own-values.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
 import { allOf, type Reason } from "../../rollout/model/reason.ts";
@@ -19,7 +19,14 @@ import { isFinal, isPausedByRestore, type Run } from "../../rollout/model/run.ts
 import { FAILURES, isFailure } from "../../rollout/model/site-progress.ts";
 import { unapprovedSites } from "../../rollout/requests/takeover.ts";
 import type { Details } from "../../rollout/status/reason-row.ts";
-import { blamesVersion, describePause, judgeRun, rowOf } from "../../rollout/status/reasons.ts";
+import {
+  blamesVersion,
+  describePause,
+  isPause,
+  judgeRun,
+  rowOf,
+  waitsForApproval,
+} from "../../rollout/status/reasons.ts";
 import { describeRevert, describeSuccessor, statusSentences } from "../../rollout/status/run-status.ts";
 import {
   aboutSites,
@@ -90,10 +97,10 @@ export function runSummary(
   fleet: FleetFacts,
   { olderValues: older = [], revertedValues = [] }: Pick<RunView, "olderValues" | "revertedValues"> = {},
 ): RunSummary {
-  const { run, status } = seen;
+  const { run, siteSummary } = seen;
   const reverted = new Set(revertedValues);
   const olderValues = older.filter((site) => !reverted.has(site));
-  const heldBy = seen.heldBy.map((reason) => withPresentFailures(reason, status, run));
+  const heldBy = seen.heldBy.map((reason) => withPresentFailures(reason, siteSummary, run));
   const [first] = heldBy;
   const lacksValues = isFinished(run) && olderValues.length > 0;
   const health = runHealth(run, fleet);
@@ -106,13 +113,13 @@ export function runSummary(
   const sentences = finishSentences([
     ...(run.superseded !== undefined && run.abort === undefined
       ? [describeSuperseded(run, fleet.accounts)]
-      : statusSentences({ status, heldBy }, details)),
-    ...(first && blamesVersion(first) ? recoveredSites(first, status, run, fleet) : []),
+      : statusSentences({ run, heldBy, siteSummary }, details)),
+    ...(first && blamesVersion(first) ? recoveredSites(first, seen, run, fleet) : []),
     ...crashes.map((each) => each !== pausing && each.verdict !== "watched" && each.title),
     whatSitesWaitFor(first, run, fleet.members),
-    interruptedSoak(status, run, fleet.members, fleet.now),
+    interruptedSoak(first, run, fleet.members, fleet.now),
     reachOfVersion(seen, fleet),
-    ...excusedSentences(status, run, fleet.versions),
+    ...excusedSentences(seen, run, fleet.versions),
     ...takeoverSentences(run, unapproved),
     describeRevertInGit(run, fleet),
     describeLaterRevert(run, fleet),
@@ -124,7 +131,7 @@ export function runSummary(
   ]);
   const next = joinSentences([
     pausing !== undefined && first?.kind === "crashes" ? pausing.next : nextStep(seen, fleet),
-    unapproved.length > 0 && status.kind !== "approval" && stepForTakeovers(run),
+    unapproved.length > 0 && !waitsForApproval(heldBy) && stepForTakeovers(run),
     first && blamesVersion(first) && adviceForFailure(first, run, fleet),
     lacksValues &&
       `To bring the newest values, run \`skerry rollout start ${run.rollout} --records-only --reason TEXT\``,
@@ -273,7 +280,7 @@ function describeRevertOfVersion(run: AnyRun, accounts: VersionAccounts): Senten
 
 /** Returns what a person should do next, or null if there is no advice to add. */
 export function nextStep(seen: RunSnapshot, { runs, rollouts }: Pick<Snapshot, "runs" | "rollouts">): string | null {
-  const { run, status, heldBy } = seen;
+  const { run, heldBy } = seen;
   const { rollout } = run;
   const [first] = heldBy;
   if (first !== undefined) {
@@ -283,7 +290,7 @@ export function nextStep(seen: RunSnapshot, { runs, rollouts }: Pick<Snapshot, "
     // The run does not go on by itself after this pause if another one follows.
     return effect === "suspends" && judgeRun(seen).needsPerson ? null : (remedy?.(first, run, heldBy) ?? null);
   }
-  if (status.kind !== "reverted" && status.kind !== "aborted") return null;
+  if (run.phase.kind !== "reverted" && run.phase.kind !== "aborted") return null;
   if (keepsVersions(run)) return "Correct the site records before you roll them out again";
   // `start` would try the version in the file, which is no longer this run's.
   if (run.revert?.because.kind === "file")
@@ -303,7 +310,7 @@ export function nextStep(seen: RunSnapshot, { runs, rollouts }: Pick<Snapshot, "
  */
 function stepAfterDeletion({ id, rollout, target }: Run, runs: Snapshot["runs"]): string {
   const abort = `\`skerry rollout abort ${rollout} --reason TEXT\``;
-  const waiting = runs.find(({ status }) => status.kind === "queued" && status.run === id)?.run;
+  const waiting = runs.find(({ heldBy: [first] }) => first?.kind === "queued" && first.first.run === id)?.run;
   if (waiting === undefined) return `Restore rollouts/${rollout}.yaml, or end the run with ${abort}`;
   const isSame = versionKey(waiting.target) === versionKey(target);
   const start = isSame ? `, and then \`skerry rollout start ${waiting.rollout} --reason TEXT\`` : "";
@@ -336,10 +343,9 @@ function adviceForFailure(
 /**
  * Updates the stored counts of a pause, because sites that were already updating can fail later.
  */
-function withPresentFailures(why: Reason, status: RunStatus, { plan, sites }: Run): Reason {
+function withPresentFailures(why: Reason, { excused }: SiteSummary, { plan, sites }: Run): Reason {
   if (why.kind !== "failures" && why.kind !== "cannot-pass") return why;
   const wave = plan.waves.findIndex(({ name }) => name === why.wave);
-  const excused = "excused" in status ? status.excused : undefined;
   const isLeftOut = (site: string) => sites.get(site)?.isWaived === true || excused?.includes(site) === true;
   const results = [...sites].filter(([site, progress]) => progress.wave === wave && !isLeftOut(site));
   const failed = results.flatMap(([site, each]) =>
@@ -356,13 +362,13 @@ function withPresentFailures(why: Reason, status: RunStatus, { plan, sites }: Ru
 /** Says which of the failed sites work again, and with which version. */
 function recoveredSites(
   { sites: { first: failures } }: Reason,
-  status: RunStatus,
+  { heldBy, siteSummary: { finishing, keeping } }: RunOutlook,
   { target }: Run,
   { members, versions, healthOf }: FleetFacts,
 ): Sentence[] {
   const failed = failures.map(({ site }) => site);
   // "Both" would point at other sites if the sentence before names any.
-  const followsFailed = ["also", "finishing", "keeping"].every((key) => !(key in status));
+  const followsFailed = !heldBy.slice(1).some(isPause) && finishing === undefined && keeping === undefined;
   const rolledBack = new Set(failures.flatMap(({ site, outcome }) => (outcome === "reverted" ? site : [])));
   const digestAt = (site: string) => {
     const member = healthOf(site) === "healthy" ? members.get(site) : undefined;

@@ -1,5 +1,4 @@
 import type { PreviewView, RunView, WaveView } from "../../../shared/contract/api/fleet.ts";
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { suspensionsOf } from "../../../shared/contract/messages/suspension.ts";
 import type { RevertFacts } from "../../../shared/texts/revert-advice.ts";
@@ -7,11 +6,12 @@ import type { Preview } from "../../features/preview/preview.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { siteState, valuesSince } from "../../rollout/facts/evidence.ts";
 import { type AnyRun, type ArchivedRun, countedWaves } from "../../rollout/model/archived-run.ts";
+import { FINAL_OUTLOOK, type RunOutlook } from "../../rollout/model/outlook.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
 import { hasPause, isFinal, isStopped, type Run } from "../../rollout/model/run.ts";
 import { approvalsFor } from "../../rollout/requests/approvals.ts";
 import { recordBeforeRevert } from "../../rollout/requests/reverted-values.ts";
-import { finalStatus, phaseSince } from "../../rollout/status/phase.ts";
+import { phaseSince } from "../../rollout/status/phase.ts";
 import { judgeRun } from "../../rollout/status/reasons.ts";
 import { allowsNoRollback, revertFactsOf } from "../../rollout/status/revert-facts.ts";
 import { describeStatus } from "../../rollout/status/run-status.ts";
@@ -68,7 +68,7 @@ function viewWith(
     step: run.phase.kind === "rolling" ? run.phase.step : null,
     waves,
     left: run.plan.left.filter(({ site }) => !run.sites.has(site)).map(({ site, why }) => ({ site, why })),
-    ...fieldsOfStatus(outlook.status),
+    ...fieldsOfOutlook(outlook),
     ...(blockers && { blockers: blockers.map(({ kind }) => ({ kind })), verdict: judgeRun(snapshot) }),
     ...(run.phase.kind === "paused" && hasPause(run, "person") && { keepsPause: true }),
     ...(allowsNoRollback(run.target) && { allowsNoRollback: true }),
@@ -85,14 +85,14 @@ function viewWith(
 
 /** Most runs have completed, and the status says nothing about their thousands of sites. */
 export function runViewForStatus(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
-  const { run, status, verbs } = snapshot;
+  const { run, verbs } = snapshot;
   // The status names older values only once a run has ended, and has its own entry for suspensions.
   if (!isFinished(run)) return viewWith(snapshot, fleet, {});
-  if (run.phase.kind !== "completed" || status.kind !== "completed") return runView(snapshot, fleet);
+  if (run.phase.kind !== "completed") return runView(snapshot, fleet);
   return {
     ...headOf(run, fleet),
     ...WITHOUT_DETAILS,
-    ...fieldsOfStatus(status),
+    ...fieldsOfOutlook(snapshot),
     words: describeStatus(snapshot),
     verbs: verbs.filter(({ blocker }) => blocker === null).map(({ verb }) => verb),
   };
@@ -100,23 +100,26 @@ export function runViewForStatus(snapshot: RunSnapshot, fleet: FleetFacts): RunV
 
 /** The view of an archived run has the counts of its waves, but no lists of sites. */
 export function archivedRunView(run: ArchivedRun, fleet: FleetFacts): RunView {
-  const status = finalStatus(run);
   return {
     ...headOf(run, fleet),
     ...WITHOUT_DETAILS,
     waves: run.waves.map((wave, index) => ({ ...wave, state: stateOf(run, null, index, wave.counts), sites: [] })),
     words:
-      status.kind === "superseded" ? describeSuperseded(run, fleet.accounts) : describeStatus({ status, heldBy: [] }),
+      run.phase.kind === "superseded"
+        ? describeSuperseded(run, fleet.accounts)
+        : describeStatus({ run, ...FINAL_OUTLOOK }),
   };
 }
 
-type FieldsOfStatus = Pick<RunView, "rollback" | "keeping" | "byDrive">;
+type FieldsOfOutlook = Pick<RunView, "rollback" | "keeping" | "byDrive">;
 
-function fieldsOfStatus(status: RunStatus): FieldsOfStatus {
-  const fields: FieldsOfStatus = {};
-  if ("back" in status) fields.rollback = { back: status.back, of: status.of };
-  if ("keeping" in status) fields.keeping = status.keeping;
-  if ("byDrive" in status) fields.byDrive = status.byDrive;
+function fieldsOfOutlook({ heldBy: [first], siteSummary }: RunOutlook): FieldsOfOutlook {
+  const { rollback, keeping, completion } = siteSummary;
+  const byDrive = first?.kind === "drives" ? first.visits : completion?.byDrive;
+  const fields: FieldsOfOutlook = {};
+  if (rollback !== undefined) fields.rollback = { back: rollback.back, of: rollback.of };
+  if (keeping !== undefined) fields.keeping = keeping;
+  if (byDrive !== undefined) fields.byDrive = byDrive;
   return fields;
 }
 

@@ -4,8 +4,8 @@ import { suspensionsOf } from "../../../shared/contract/messages/suspension.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { isUnhealthy } from "../../fleet/bundle-health.ts";
 import { holdOfBundle, holdReason, itemOf } from "../../rollout/facts/evidence.ts";
+import type { RunOutlook } from "../../rollout/model/outlook.ts";
 import { isPause } from "../../rollout/status/reasons.ts";
-import type { RunOutlook } from "../../rollout/status/run-status.ts";
 import type { FleetFacts } from "./run-summary.ts";
 
 /** Returns details about a site in a run that people need to know, but that no gate depends on. */
@@ -50,19 +50,19 @@ export function siteNotes(bundle: string, { members, healthOf }: Pick<FleetFacts
   };
 }
 
-/** Adds notes to the sites that the status and its waits name. A pause tells of the past. */
-export function withNotes({ status, heldBy }: RunOutlook, noteOf: NoteOf): RunOutlook {
+/** Adds notes to the sites that the summary and the waits name. A pause tells of the past. */
+export function withNotes({ heldBy, siteSummary }: RunOutlook, noteOf: NoteOf): RunOutlook {
   const noted = ({ count, first }: SiteSample) => ({
     count,
     first: first.map((site) => ({ ...site, ...noteOf(site) })),
   });
+  const { completion, rollback, finishing } = siteSummary;
   return {
-    status: {
-      ...status,
-      ...("waitingFor" in status && { waitingFor: noted(status.waitingFor) }),
-      ...("held" in status && { held: noted(status.held) }),
-      ...("behind" in status && { behind: noted(status.behind) }),
-      ...("finishing" in status && { finishing: noted(status.finishing) }),
+    siteSummary: {
+      ...siteSummary,
+      ...(completion && { completion: { ...completion, behind: noted(completion.behind) } }),
+      ...(rollback && { rollback: { ...rollback, behind: noted(rollback.behind) } }),
+      ...(finishing && { finishing: noted(finishing) }),
     },
     heldBy: heldBy.map((reason) => ({
       ...reason,

@@ -1,4 +1,3 @@
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { isHealthy, isSettled } from "../../../shared/contract/messages/report.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { isOrAre } from "../../../shared/texts/site-health.ts";
@@ -30,8 +29,8 @@ export function whatSitesWaitFor(reason: Reason | undefined, { sites, target }: 
 }
 
 /** Names the sites whose unusual break has restarted the soak. */
-export function interruptedSoak(status: RunStatus, run: Run, members: Fleet, now: number): Sentence {
-  const interrupted = status.kind === "soaking" ? unusualBreaks(run, members, now).map(({ site }) => site) : [];
+export function interruptedSoak(reason: Reason | undefined, run: Run, members: Fleet, now: number): Sentence {
+  const interrupted = reason?.kind === "soaking" ? unusualBreaks(run, members, now).map(({ site }) => site) : [];
   return aboutSites(interrupted, (names) => `The soak has begun again at ${names}, because the bundle was unhealthy`);
 }
 

@@ -104,7 +104,7 @@ function stoppedStable(standing: Standing, { runs }: Snapshot): Warning {
   if (stable?.isStopped !== true) return null;
   const isReplaced = candidate !== null && !standing.isStopped;
   const lift = candidate === null ? `, or lift the stop with ${command(`rollout start ${rollout}`)}` : "";
-  const kept = candidate === null && runs.find(({ run, status }) => run.id === stable.run && "keeping" in status);
+  const kept = candidate === null && runs.find(({ run, siteSummary }) => run.id === stable.run && siteSummary.keeping);
   const advice = kept
     ? `To revert it here too, run ${revertCommand(revertFactsOf(kept.run))}.`
     : `Release a fix${lift}.`;
@@ -136,8 +136,10 @@ function messageOf(parts: readonly Sentence[]): Pick<RolloutWarning, "message" |
 /** Such a run is not paused, because it begins by itself if the other rollout tries again. */
 function stoppedBefore(standing: Standing, { runs, standings = [] }: Snapshot): Warning {
   const seen = standing.isStopped ? runs.find(({ run }) => run.id === standing.candidate?.run) : undefined;
-  if (seen?.status.kind !== "after") return null;
-  const [{ bundle, version }, other] = [seen.run.target, seen.status.rollout];
+  const first = seen?.heldBy[0];
+  if (seen === undefined || first?.kind !== "after") return null;
+  const { bundle, version } = seen.run.target;
+  const other = first.rollout;
   if (!standings.some((each) => each.rollout === other && each.isStopped)) return null;
   return {
     code: "after-stopped",

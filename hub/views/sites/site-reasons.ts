@@ -25,7 +25,7 @@ import { rolloutOf } from "../../rollout/model/run-id.ts";
 import { type SiteProgress, UNTESTED } from "../../rollout/model/site-progress.ts";
 import { describePause, isPause } from "../../rollout/status/reasons.ts";
 import { revertFactsOf } from "../../rollout/status/revert-facts.ts";
-import { type RunOutlook, statusSentences } from "../../rollout/status/run-status.ts";
+import { type DescribedRun, statusSentences } from "../../rollout/status/run-status.ts";
 import { joinSentences } from "../../rollout/status/sentences.ts";
 import { siteExplanation } from "../failures/failure-reasons.ts";
 import type { FleetContext } from "../findings/detector.ts";
@@ -41,11 +41,11 @@ export type ReasonOf = (bundle: BundleView, site: SiteView, member: FleetMember)
  * state in that run. `runs` holds the runs that may still assign a version, oldest first.
  */
 export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" | "rollbacks" | "now">): ReasonOf {
-  const newestFirst = runs.toReversed().map(({ run, status, heldBy, openWave }) => ({
+  const newestFirst = runs.toReversed().map(({ run, siteSummary, heldBy, openWave }) => ({
     run,
     openWave,
     opensAt: windowOpenings(run.spec.windows, now),
-    status: briefStatus({ status, heldBy }),
+    status: briefStatus({ run, heldBy, siteSummary }),
     excluded: new Map(run.plan.left.flatMap(({ site, why }) => (run.sites.has(site) ? [] : [[site, why]]))),
     // In a rollback, the site's previous version is assigned to it, so the assignment explains its
     // state.
@@ -117,10 +117,10 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
 }
 
 /** Each waiting site repeats this text, so it leaves out the sentences that name other sites. */
-function briefStatus(outlook: RunOutlook): string {
-  const [first] = outlook.heldBy;
+function briefStatus(described: DescribedRun): string {
+  const [first] = described.heldBy;
   if (first && isPause(first)) return `The run is paused ${describePause(first, { partial: true })}`;
-  return joinSentences(statusSentences(outlook, {}).filter((each) => typeof each === "string")).replace(/\.$/, "");
+  return joinSentences(statusSentences(described, {}).filter((each) => typeof each === "string")).replace(/\.$/, "");
 }
 
 /**
@@ -128,7 +128,7 @@ function briefStatus(outlook: RunOutlook): string {
  */
 export function revertedReasons(snapshot: Snapshot): (member: FleetMember, bundle: BundleView) => string | null {
   const history = historyOf(allRuns(snapshot).filter(({ revert, lifts }) => revert !== undefined || lifts.length > 0));
-  const keeping = snapshot.runs.filter(({ status }) => "keeping" in status).map(({ run }) => run);
+  const keeping = snapshot.runs.filter(({ siteSummary }) => siteSummary.keeping).map(({ run }) => run);
   return ({ id, assigned, retired }, { bundle, digest, values }) => {
     if (history.stops.size === 0 || retired === true || digest === null || values === null) return null;
     const rollout = rolloutOf(ownValue(assigned, bundle)?.run ?? "");

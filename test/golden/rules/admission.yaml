@@ -287,7 +287,7 @@
       expect: { north is blocked by: person gate }
     - rule: A person's pause is shown while the run also waits for another rollout
       when: north names v2 after-south, pause north
-      expect: { north status: paused }
+      expect: { north is: paused }
     - rule: A deleted site is ineligible because of its record
       when: north names v2 prepared, b is not ready, b is deleted
       expect: { b has code: record }

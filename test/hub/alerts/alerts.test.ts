@@ -6,7 +6,7 @@ import { NO_ALERTS, type Problems } from "../../../hub/features/alerts/next-aler
 import { problemsOf } from "../../../hub/features/alerts/problems.ts";
 import type { Receiver } from "../../../hub/features/alerts/receivers/receiver.ts";
 import { hubHealth } from "../../../hub/process/hub-health.ts";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
+import { allOf } from "../../../hub/rollout/model/reason.ts";
 import { ServerRefusal } from "../../../hub/sending/server-refusal.ts";
 import type { AlertState } from "../../../hub/store/alert-state.ts";
 import { certificateState } from "../../../hub/views/dependencies/trust-states.ts";
@@ -15,15 +15,16 @@ import { AppError } from "../../../shared/errors.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";
+import { byPerson, held } from "../rollout/outlook.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
 import { byKind } from "./by-kind.ts";
 
 const HOUR = 3_600_000;
 const TIMES = { offline: HOUR, stuck: 2 * HOUR, backup: 7 * 24 * HOUR };
 const HEALTHY = new Map();
-const WHY = { kind: "person", who: "ada", reason: "stock-taking" } as const;
-const paused = runOf({}, { phase: { kind: "paused", because: reasonOfPause(WHY), since: NOW } });
-const PAUSED = problemsOf(snapshotOf({ runs: [seen(paused, { kind: "paused", why: WHY })] }), HEALTHY, TIMES);
+const WHY = byPerson("ada", "stock-taking");
+const paused = runOf({}, { phase: { kind: "paused", because: WHY, since: NOW } });
+const PAUSED = problemsOf(snapshotOf({ runs: [seen(paused, held(WHY))] }), HEALTHY, TIMES);
 const NOTHING = problemsOf(snapshotOf(), HEALTHY, TIMES);
 
 const current = () => ({ health: { sites: 3, unhealthy: 0, silent: 0, updating: 0 }, nameOf: String });
@@ -269,9 +270,9 @@ test("names the reason of the sites: for a version that was given up, and for on
   const words = "CrashLoopBackOff: container till exited with code 1";
   const digest = paused.target.digest.slice(0, 32);
   const failed = [{ site: "s-1", outcome: "timedOut", code: "unhealthy" }] as const;
-  const why = { kind: "cannotPass", wave: "lab", counted: 1, needed: 1, failed } as const;
+  const why = { kind: "cannot-pass", wave: "lab", counted: 1, needed: 1, sites: allOf(failed) } as const;
   const problemsAt = (outcome: "failed" | "timedOut", member = siteOf("s-1")) => {
-    const runs = [seen(runOf({ "s-1": [0, outcome] }), { kind: "paused", why })];
+    const runs = [seen(runOf({ "s-1": [0, outcome] }), held(why))];
     return byKind(problemsOf(snapshotOf({ members: [member], runs }), HEALTHY, TIMES));
   };
   expect(problemsAt("failed").paused.get("pos-2")?.afterMs).toBe(30_000);

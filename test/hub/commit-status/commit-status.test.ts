@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
 import { unsentStatuses } from "../../../hub/features/commit-status/commit-status.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
+import { FINAL_OUTLOOK, type RunOutlook } from "../../../hub/rollout/model/outlook.ts";
 import type { Phase } from "../../../hub/rollout/model/run.ts";
-import { apiReason, reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import type { CommitStatus } from "../../../hub/store/store.ts";
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { seen as fileOf } from "../../contract/store/samples.ts";
+import { byPerson, failures, held, rollback } from "../rollout/outlook.ts";
 import { runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
 
 const COMMIT = "c".repeat(40);
-const person = reasonOfPause({ kind: "person", who: "ada", reason: "stock-taking" });
+const person = byPerson("ada", "stock-taking");
 const WELL = "No site is unhealthy, and none is offline.";
 const BROKEN = { objects: { total: 3, healthy: 1, drifted: 0 } };
 
@@ -19,23 +19,15 @@ interface Scene {
   sent?: CommitStatus[];
 }
 
-function statusIn(phase: Phase): RunStatus | undefined {
-  if (phase.kind === "paused") return { kind: "paused", why: apiReason(phase.because) };
-  if (phase.kind !== "reverted") return phase.kind === "aborted" ? phase : undefined;
-  return {
-    kind: "reverted",
-    why: apiReason(phase.because),
-    back: 1,
-    of: 1,
-    behind: { count: 0, first: [] },
-    left: [],
-    jobs: [],
-  };
+function outlookIn(phase: Phase): RunOutlook | undefined {
+  if (phase.kind === "paused") return held(phase.because);
+  if (phase.kind === "reverted") return rollback(phase.because);
+  return phase.kind === "aborted" ? FINAL_OUTLOOK : undefined;
 }
 
 function unsent(phase: Phase, { file = {}, members = [siteOf("s-1"), siteOf("s-2")], sent = [] }: Scene = {}) {
   const older = seen(runOf({}, { id: "pos-1", phase: { kind: "completed", at: 1 } }));
-  const runs = [older, seen(runOf({ "s-1": [0, "reverted"], "s-2": [1, "pending"] }, { phase }), statusIn(phase))];
+  const runs = [older, seen(runOf({ "s-1": [0, "reverted"], "s-2": [1, "pending"] }, { phase }), outlookIn(phase))];
   const snapshot = snapshotOf({ members, runs, rollouts: [fileOf("pos", { commit: COMMIT, ...file })] });
   return unsentStatuses(snapshot, new Map(sent.map((each) => [each.rollout, each])));
 }
@@ -62,7 +54,7 @@ test.each<[Phase, string]>([
 
 test("a failure is sent again when its sites have recovered, and not at each change of their health", () => {
   const failed = [{ site: "s-1", outcome: "reverted", code: "unhealthy" } as const];
-  const because = reasonOfPause({ kind: "failures", wave: "north", failed, ended: 1, over: "0%" });
+  const because = failures(failed, { wave: "north", over: "0%" });
   const phase = { kind: "paused", because, since: 1 } as const;
   const first = unsent(phase, { members: [siteOf("s-1", BROKEN), siteOf("s-2")] });
   expect(texts(first)[0]).toMatch(/^failure 1 of 2 sites is unhealthy, and none is offline\. Paused because/);

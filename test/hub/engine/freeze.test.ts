@@ -22,18 +22,15 @@ const inSeconds = (seconds: number) => lab.clock.now() + seconds * 1000;
 const freeze = (from: number, until: number) =>
   lab.hub.actOnFleet({ ...HOLIDAYS, from: inSeconds(from), until: inSeconds(until) });
 const shop = () => lab.site("s-2").version("pos");
-const why = (id = "pos-1") => lab.run(id).status;
+const why = (id = "pos-1") => lab.run(id).heldBy[0];
 
 test("a freeze begins and ends at its times, without a person", async () => {
   const [from, until] = [formatTimestamp(inSeconds(3)), formatTimestamp(inSeconds(20))];
   expect(await freeze(3, 20)).toEqual({ runs: [], left: [] });
   await lab.pass(2);
-  expect(why().kind).toBe("soaking");
+  expect(why()?.kind).toBe("soaking");
   await lab.pass(17);
-  expect([why(), shop()]).toMatchObject([
-    { why: { who: "ada", reason: `freeze until ${until}: holidays` } },
-    undefined,
-  ]);
+  expect([why(), shop()]).toMatchObject([{ who: "ada", reason: `freeze until ${until}: holidays` }, undefined]);
   await lab.pass(2);
   expect([shop(), lab.hub.read().paused]).toEqual(["1.0.0", undefined]);
   const [row] = await lab.store.audit({ limit: 1 });
@@ -69,7 +66,7 @@ test("a freeze that begins while the hub is down holds from its first decision, 
   lab.clock.advance(100_000);
   await lab.start();
   await lab.pass(15);
-  expect([why().kind, shop()]).toEqual(["paused", undefined]);
+  expect([why()?.kind, shop()]).toEqual(["freeze", undefined]);
   await lab.kill();
   lab.clock.advance(600_000);
   await lab.start();
@@ -104,7 +101,7 @@ test.each(["before", "during"])("the pause of an incident %s a freeze outlasts i
   await freeze(0, 5);
   if (order === "during") await lab.hub.actOnFleet(INCIDENT);
   await lab.pass(15);
-  expect([why(), shop()]).toMatchObject([{ why: { who: "bob", reason: "tills are down" } }, undefined]);
+  expect([why(), shop()]).toMatchObject([{ who: "bob", reason: "tills are down" }, undefined]);
   expect((await lab.hub.actOnFleet(GO)).runs).toEqual(["pos-1"]);
 });
 
@@ -113,7 +110,7 @@ test.each([0, 2])("the end of an incident leaves a freeze that begins after %d s
   await freeze(from, 20);
   await lab.hub.actOnFleet(GO);
   await lab.pass(19);
-  expect([why(), shop()]).toMatchObject([{ why: { who: "ada" } }, undefined]);
+  expect([why(), shop()]).toMatchObject([{ who: "ada" }, undefined]);
   await lab.pass(2);
   expect(shop()).toBe("1.0.0");
 });
@@ -135,7 +132,7 @@ test.each(["before", "during"])("a run that a person paused %s a freeze stays pa
   await lab.kill();
   await lab.start();
   await lab.pass(15);
-  expect([why(), shop()]).toMatchObject([{ why: { who: "kim" } }, undefined]);
+  expect([why(), shop()]).toMatchObject([{ who: "kim" }, undefined]);
 });
 
 test("a run that failures paused stays paused after a freeze", async () => {
@@ -146,14 +143,14 @@ test("a run that failures paused stays paused after a freeze", async () => {
   await lab.pass(7);
   await freeze(0, 3);
   await lab.pass(5);
-  expect([why("pos-2"), shop()]).toMatchObject([{ why: { kind: "failures" } }, "1.0.0"]);
+  expect([why("pos-2"), shop()]).toMatchObject([{ kind: "failures" }, "1.0.0"]);
 });
 
 test("a run whose file is deleted during a freeze waits for the file after it", async () => {
   await freeze(0, 8);
   lab.deploy(null);
   await lab.pass(12);
-  expect([why(), shop()]).toMatchObject([{ why: { kind: "file" } }, undefined]);
+  expect([why(), shop()]).toMatchObject([{ kind: "file" }, undefined]);
   lab.deploy(rollout("1.0.0"));
   await lab.pass(7);
   expect(shop()).toBe("1.0.0");
@@ -184,11 +181,11 @@ test("an emergency passes a freeze with its approvals, and waits for a pause wit
   await lab.pass(6);
   await approve("kim");
   await lab.pass(3);
-  expect([why("pos-2").kind, shop()]).toEqual(["approval", undefined]);
+  expect([why("pos-2")?.kind, shop()]).toEqual(["approval", undefined]);
   await lab.hub.actOnFleet(INCIDENT);
   await approve("lee");
   await lab.pass(5);
-  expect([why("pos-2"), shop()]).toMatchObject([{ why: { who: "bob" } }, undefined]);
+  expect([why("pos-2"), shop()]).toMatchObject([{ who: "bob" }, undefined]);
   await lab.hub.actOnFleet(GO);
   await freeze(0, 700);
   await lab.pass(5);
@@ -213,7 +210,7 @@ test("after a restore during a freeze, `resume` leaves the freeze", async () => 
   await lab.pass(10);
   await lab.hub.actOnFleet(GO);
   await lab.pass(10);
-  expect([why(), shop()]).toMatchObject([{ why: { who: "ada" } }, undefined]);
+  expect([why(), shop()]).toMatchObject([{ who: "ada" }, undefined]);
   await lab.pass(11);
   expect(shop()).toBe("1.0.0");
 });
@@ -227,7 +224,7 @@ test("a freeze holds again when a clock that was ahead is corrected", async () =
   lab.publish(2);
   lab.deploy(rollout("1.1.0"));
   await lab.pass(10);
-  expect([why("pos-2"), lab.site("s-1").version("pos")]).toMatchObject([{ why: { who: "ada" } }, "1.0.0"]);
+  expect([why("pos-2"), lab.site("s-1").version("pos")]).toMatchObject([{ who: "ada" }, "1.0.0"]);
 });
 
 test("a clock that goes back does not end a freeze, and its runs continue at its end", async () => {

@@ -26,14 +26,14 @@ test("a wave waits for its approvals, and the author of the commit cannot approv
   rolloutBy("A. Lovelace", "Lovelace@example.com");
   lab.deploy(rollout("1.0.0").replace("soak: 8s", "approve: 2"));
   await lab.pass(10);
-  const { run, status } = lab.run("pos-1");
+  const { run, heldBy } = lab.run("pos-1");
   expect(run).toMatchObject({ startedBy: "ada", commit, phase: { kind: "rolling", wave: 0 } });
-  expect(status).toEqual({ kind: "approval", wave: "lab", given: [], needed: 2, notBy: "ada" });
+  expect(heldBy).toMatchObject([{ kind: "approval", wave: "lab", given: [], needed: 2, notBy: "ada" }]);
   await expect(approve("pos-1", "ada", "lab")).rejects.toThrow("ada started pos-1: somebody else must approve");
   await approve("pos-1", "bob", "lab");
   await approve("pos-1", "bob", "lab");
   await lab.pass(2);
-  expect(lab.run("pos-1").status).toMatchObject({ given: ["bob"] });
+  expect(lab.run("pos-1").heldBy[0]).toMatchObject({ given: ["bob"] });
   await approve("pos-1", "cleo", "lab");
   await lab.pass(8);
   expect(lab.run("pos-1").run.phase.kind).toBe("completed");
@@ -44,7 +44,7 @@ test("an emergency rollout starts after two approvals; an author without a token
   rolloutBy("Grace Hopper", "grace@example.com");
   lab.deploy(rollout("1.0.0", "lane: emergency\n"));
   await lab.pass(6);
-  expect(lab.run("pos-1").status).toMatchObject({
+  expect(lab.run("pos-1").heldBy[0]).toMatchObject({
     kind: "approval",
     wave: null,
     notBy: "Grace Hopper <grace@example.com>",
@@ -107,7 +107,7 @@ test("a person with an unverified address and a token approves once", async () =
   await lab.pass(6);
   expect(await approveAs({ email: "lovelace@example.com", email_verified: false })).toBe(200);
   await approve("pos-1", "ada");
-  expect(lab.run("pos-1").status).toMatchObject({ given: ["u-1@id.test"] });
+  expect(lab.run("pos-1").heldBy[0]).toMatchObject({ given: ["u-1@id.test"] });
 });
 
 test("a rollback needs no approval for sites that have proved its version", async () => {
@@ -128,7 +128,7 @@ test("a rollback needs no approval for sites that have proved its version", asyn
   await deploy("1.0.0");
   expect(lab.run("pos-5").run.phase.kind).toBe("completed");
   await deploy("1.1.0");
-  expect(lab.run("pos-6").status).toMatchObject({ kind: "approval", wave: "lab" });
+  expect(lab.run("pos-6").heldBy[0]).toMatchObject({ kind: "approval", wave: "lab" });
 });
 
 test("where a pipeline commits the rollout file, the author of the version cannot approve", async () => {

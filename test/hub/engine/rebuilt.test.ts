@@ -51,7 +51,7 @@ test.each(["before", "after"])(
     await lab.start();
     await lab.pass(70);
     expect([phases(), assigned()]).toEqual([["paused"], []]);
-    expect(lab.run("pos-1").status).toHaveProperty("why.reason", expect.stringContaining("another assign key"));
+    expect(lab.run("pos-1").heldBy[0]).toHaveProperty("message", expect.stringContaining("another assign key"));
     await lab.hub.actOnFleet({ verb: "resume", who: "ada", reason: "the prices are right" });
     expect(assigned().map(({ id }) => id)).toEqual(["s-1"]);
   },

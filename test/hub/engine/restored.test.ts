@@ -54,7 +54,7 @@ test("restored hub, with the repository before the sites: a new run waits for th
     ["pos-1", "superseded"],
     ["pos-2", "planned"],
   ]);
-  expect(lab.run("pos-2").status).toMatchObject({ kind: "quorum", counted: 0, of: 2, returning: true });
+  expect(lab.run("pos-2").heldBy).toMatchObject([{ kind: "reconnecting", counted: 0, of: 2 }]);
   await hellos();
   await lab.pass(20);
   expect(phases()).toEqual([
@@ -136,7 +136,7 @@ test("a hub on a marked copy waits for a person without any proof of a site", as
     ["pos-1", "superseded"],
     ["pos-2", "paused"],
   ]);
-  expect(lab.run("pos-2").status).toMatchObject({ kind: "paused", why: { who: "hub" } });
+  expect(lab.run("pos-2").heldBy[0]).toMatchObject({ kind: "restore" });
   expect(versions()).toEqual(["1.0.0", "1.0.0"]);
 });
 
@@ -146,8 +146,8 @@ test("a hub that lost its database waits for a person, too", async () => {
   await hellos();
   await lab.pass(70);
   expect(phases()).toEqual([["pos-1", "paused"]]);
-  expect(lab.run("pos-1").status).toHaveProperty(
-    "why.reason",
+  expect(lab.run("pos-1").heldBy[0]).toHaveProperty(
+    "message",
     expect.stringMatching(/^this hub was restored .* to continue, run `skerry rollout resume pos --reason TEXT`$/),
   );
   expect(versions()).not.toContain("1.1.0");
@@ -222,9 +222,9 @@ test("after each start, new runs wait until the sites are back, or for a minute"
   await lab.kill();
   await lab.start();
   await silence(55);
-  expect(lab.run("pos-3").status).toHaveProperty("returning");
+  expect(lab.run("pos-3").heldBy[0]?.kind).toBe("reconnecting");
   await silence(10);
-  expect(lab.run("pos-3").status).not.toHaveProperty("returning");
+  expect(lab.run("pos-3").heldBy[0]?.kind).not.toBe("reconnecting");
 });
 
 test("`fleet resume` continues what a restore paused, also a completed run whose file is deleted", async () => {

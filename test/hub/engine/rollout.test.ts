@@ -129,7 +129,10 @@ test("a failed run is reverted automatically if its file says so, also by a rest
   await lab.kill();
   await lab.start();
   await lab.pass(15);
-  expect(lab.run("pos-2").status).toMatchObject({ kind: "reverted", left: [] });
+  expect(lab.run("pos-2")).toMatchObject({
+    run: { phase: { kind: "reverted" } },
+    siteSummary: { rollback: { left: [] } },
+  });
   expect([...lab.sites.values()].map((site) => site.version("pos"))).toEqual(["1.0.0", "1.0.0", "1.0.0"]);
   // The file still names the failed version, and there are other commits.
   lab.repository.add("main", { "README.md": "hello" }, "nothing about rollouts");
@@ -203,16 +206,16 @@ test("a rollout waits for another one that updates the same sites, and then star
   lab.publish(2);
   lab.repository.add("main", { "rollouts/other.yaml": rollout("1.1.0") }, "a second one");
   await lab.pass(6);
-  const waits = { kind: "queued", run: "pos-1", rollout: "pos", site: expect.any(String), sites: 3 };
-  expect(lab.run("other-1").status).toEqual(waits);
+  const waits = { kind: "queued", first: { run: "pos-1", rollout: "pos", site: expect.any(String), sites: 3 } };
+  expect(lab.run("other-1").heldBy).toMatchObject([waits]);
   await lab.kill();
   await lab.start();
   await lab.pass(1);
-  expect(lab.run("other-1").status).toEqual(waits);
+  expect(lab.run("other-1").heldBy).toMatchObject([waits]);
   // A newer commit replaces the waiting run.
   lab.repository.add("main", { "rollouts/other.yaml": rollout("1.1.0", "quorum: 60%\n") }, "changed");
   await lab.pass(6);
-  expect(lab.run("other-2").status).toEqual(waits);
+  expect(lab.run("other-2").heldBy).toMatchObject([waits]);
   lab.site("s-3").dark = false;
   await lab.site("s-3").hello();
   await lab.pass(40);

@@ -113,7 +113,10 @@ test("a held site gets nothing new until its release, also after a restart of th
   lab.deploy(rollout("1.1.0"));
   await lab.pass(30);
   expect(lab.run("pos-2").run.sites.get("s-2")?.outcome).toBe("held");
-  expect(lab.run("pos-2").status).toMatchObject({ kind: "quorum", held: { count: 1, first: [{ site: "s-2" }] } });
+  expect(lab.run("pos-2").heldBy[0]).toMatchObject({
+    kind: "quorum",
+    absent: { held: { count: 1, first: [{ site: "s-2" }] } },
+  });
   await expect(lab.hub.actOnSite({ ...hold, verb: "redeploy" })).rejects.toMatchObject({ code: "usage" });
 
   await lab.kill();
@@ -192,13 +195,13 @@ test("a site that is two machines counts for no wave until a person releases it,
   lab.publish(2);
   lab.deploy(rollout("1.1.0"));
   await lab.pass(120);
-  expect(lab.run("pos-2").status).toMatchObject({ kind: "quorum", held: { count: 1 } });
+  expect(lab.run("pos-2").heldBy[0]).toMatchObject({ kind: "quorum", absent: { held: { count: 1 } } });
   expect([site.version("pos"), lab.site("s-2").version("pos")]).toEqual(["1.0.0", "1.0.0"]);
 
   await lab.hub.actOnSite({ site: "s-1", verb: "release", ...by });
   expect(lab.hub.mustWait("s-1")).toBe(false);
   await lab.pass(120);
-  expect(lab.run("pos-2").status).toMatchObject({ kind: "completed", healthy: 2 });
+  expect(lab.run("pos-2").siteSummary.completion).toMatchObject({ healthy: 2 });
 });
 
 const release = () => lab.hub.actOnSite({ site: "s-1", verb: "release", who: "bob", reason: "nightly" });

@@ -62,7 +62,10 @@ test("a revert restores the earlier values, also by a restarted hub", async () =
   await lab.kill();
   await lab.start();
   await lab.pass(5);
-  expect(lab.run("pos-2").status).toMatchObject({ kind: "reverted", left: [] });
+  expect(lab.run("pos-2")).toMatchObject({
+    run: { phase: { kind: "reverted" } },
+    siteSummary: { rollback: { left: [] } },
+  });
   expect([valuesAt("s-1"), valuesAt("s-2")]).toEqual([{ REPLICAS: 2 }, { REPLICAS: 2 }]);
 });
 

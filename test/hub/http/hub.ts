@@ -9,13 +9,12 @@ import type {
 import type { BundleRevertPreview } from "../../../hub/rollout/requests/preview-bundle-revert.ts";
 import type { RollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
 import { refusalReason } from "../../../hub/rollout/requests/verb-rules.ts";
-import { reasonOf } from "../../../hub/rollout/status/reasons.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../../../hub/store/store.ts";
 import type { HubPort, ObjectsAnswer, SitePreview, Snapshot } from "../../../hub/views/snapshot.ts";
 import type { Diff } from "../../../shared/contract/messages/diff.ts";
 import type { SiteLogs } from "../../../shared/contract/messages/site-logs.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { ALL_COUNTED, sampleOf } from "../rollout/samples.ts";
+import { byPerson, held, updating } from "../rollout/outlook.ts";
 import { blockersOf, inPhase, runOf, seen, snapshotOf } from "../views/sample.ts";
 
 /** A hub with the snapshot that the test sets. */
@@ -187,32 +186,23 @@ export class ScriptedHub implements HubPort {
     if (before === undefined) throw new AppError("not-found", `there is no run ${command.run}`);
     if (verb === "start") {
       const run = { ...before.run, id: `${before.run.id}0`, startedBy: who, phase: { kind: "planned" } as const };
-      this.show({ runs: [...this.#snapshot.runs, seen(run, before.status)] });
+      this.show({ runs: [...this.#snapshot.runs, seen(run, before)] });
       return run;
     }
     const refusal = refusalReason(before.run, { ...command, verb }, blockersOf(before.run));
     if (refusal !== null) throw new AppError("usage", refusal);
     const phase = {
       kind: "paused",
-      because: reasonOf({ kind: "person", who, reason }),
+      because: byPerson(who, reason),
       since: this.#snapshot.now,
     } as const;
     const run = { ...before.run, ...inPhase(phase) };
-    this.show({ runs: [seen(run, { kind: "paused", why: { kind: "person", who, reason } })] });
+    this.show({ runs: [seen(run, held(phase.because))] });
     return run;
   }
 }
 
 /** One run, pos-2, rolling in its wave lab. */
 export function rollingHub(): ScriptedHub {
-  const because = {
-    kind: "moving",
-    wave: "lab",
-    healthy: 0,
-    of: 1,
-    needed: 1,
-    waitingFor: sampleOf("applying", "s-1"),
-    ...ALL_COUNTED,
-  } as const;
-  return new ScriptedHub(snapshotOf({ runs: [seen(runOf({ "s-1": [0, "applying"] }), because)] }));
+  return new ScriptedHub(snapshotOf({ runs: [seen(runOf({ "s-1": [0, "applying"] }), held(updating()))] }));
 }

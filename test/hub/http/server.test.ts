@@ -16,7 +16,7 @@ import type { UserRole } from "../../../shared/user-roles.ts";
 import { JumpingClock } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { waitFor } from "../../support/wait.ts";
-import { memberOf, sampleOf } from "../rollout/samples.ts";
+import { memberOf } from "../rollout/samples.ts";
 import { NOW, seen, siteOf, snapshotOf } from "../views/sample.ts";
 import { rollingHub, ScriptedHub } from "./hub.ts";
 import { serveApi } from "./serve.ts";
@@ -272,7 +272,7 @@ it("skip without a site is a conflict where the run allows no skip, as in 0.1.0"
   const [first] = hub.read().runs;
   if (first === undefined) throw new Error("no run");
   const run = { ...first.run, phase: { kind: "completed", at: NOW } as const };
-  hub.show({ runs: [seen(run, { kind: "completed", healthy: 1, of: 1, behind: sampleOf("pending") })] });
+  hub.show({ runs: [seen(run)] });
   const answer = await post(
     await serve(hub, { token: TOKEN }),
     verbUrl.replace("pause", "skip"),
@@ -316,7 +316,7 @@ it("a run that changes before the verb is carried out is a conflict", async () =
     const [one] = hub.read().runs;
     if (one === undefined) return;
     const run = { ...one.run, phase: { kind: "completed", at: NOW } as const };
-    hub.show({ runs: [seen(run, { kind: "completed", healthy: 1, of: 1, behind: sampleOf("pending") })] });
+    hub.show({ runs: [seen(run)] });
   };
   const body = await problemOf(await post(await serve(hub, { token: TOKEN }), verbUrl, COMMAND, `Bearer ${TOKEN}`));
   expect(body).toMatchObject({

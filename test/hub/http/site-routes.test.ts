@@ -2,7 +2,8 @@ import { expect, it } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { siteDetails, siteList, siteObjectList } from "../../../shared/contract/api/site.ts";
 import type { SiteEvent } from "../../../shared/contract/messages/event.ts";
-import { ALL_COUNTED, digestOf, sampleOf } from "../rollout/samples.ts";
+import { held, updating } from "../rollout/outlook.ts";
+import { digestOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
 import { ScriptedHub } from "./hub.ts";
 import { serveApi } from "./serve.ts";
@@ -66,8 +67,7 @@ it("names all faults of a query at once", async () => {
 it("says why a site does not run what it should", async () => {
   const members = [shop("s-1", "north", 1), shop("s-2", "north", 1), shop("s-3", "north", 1)];
   const run = runOf({ "s-1": [0, "applying"], "s-2": [1, "pending"] });
-  const sites = { healthy: 0, of: 1, needed: 1, waitingFor: sampleOf("applying", "s-1"), ...ALL_COUNTED };
-  const hub = new ScriptedHub(snapshotOf({ members, runs: [seen(run, { kind: "moving", wave: "lab", ...sites })] }));
+  const hub = new ScriptedHub(snapshotOf({ members, runs: [seen(run, held(updating()))] }));
   const { read } = await serveApi(hub);
   const list = await read(siteList, "/api/v1/sites?waiting=true");
   expect(list.sites.map(({ id, bundles }) => [id, bundles[0]?.why])).toEqual([

@@ -2,27 +2,17 @@ import { expect, test } from "vitest";
 import { HubCounters } from "../../../hub/features/metrics/counters.ts";
 import { fleetMetrics } from "../../../hub/features/metrics/fleet-metrics.ts";
 import { hubMetrics } from "../../../hub/features/metrics/hub-metrics.ts";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
-import type { PauseReason } from "../../../shared/contract/api/run-status.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { groupOfSite } from "../../../shared/findings/state-groups.ts";
 import { event, notice } from "../../contract/store/samples.ts";
 import { FakeClock } from "../../support/clock.ts";
-import { ALL_COUNTED, sampleOf } from "../rollout/samples.ts";
+import { byPerson, held, updating } from "../rollout/outlook.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
 import { samplesOf } from "./samples.ts";
 
-const MOVING = {
-  kind: "moving",
-  wave: "lab",
-  healthy: 0,
-  of: 1,
-  needed: 1,
-  waitingFor: sampleOf("applying", "s-1"),
-  ...ALL_COUNTED,
-} as const;
+const MOVING = held(updating());
 
 test("counts sites by state and version, without their names", () => {
   const offline = { site: { presence: "offline" } } as const;
@@ -70,9 +60,9 @@ test("a site cannot invent time series", () => {
 });
 
 test("says what a paused run waits for, and nothing for one that has ended", () => {
-  const why: PauseReason = { kind: "person", who: "ada", reason: "stock-taking" };
-  const paused = runOf({}, { phase: { kind: "paused", because: reasonOfPause(why), since: NOW } });
-  const text = fleetMetrics(snapshotOf({ runs: [seen(paused, { kind: "paused", why })] }));
+  const because = byPerson("ada", "stock-taking");
+  const paused = runOf({}, { phase: { kind: "paused", because, since: NOW } });
+  const text = fleetMetrics(snapshotOf({ runs: [seen(paused, held(because))] }));
   expect(text).toContain(`_waiting_since_timestamp_seconds{rollout="pos",reason="paused-person"} ${NOW / 1000}\n`);
   const completed = seen(runOf({}, { phase: { kind: "completed", at: NOW } }));
   expect(fleetMetrics(snapshotOf({ runs: [completed] }))).not.toContain("reason=");

@@ -1,51 +1,49 @@
 /** These tests check how a run explains harm, silence, missing Pods and failures elsewhere. */
+
 import { expect, it } from "vitest";
-import type { Reason } from "../../../hub/rollout/model/reason.ts";
-import { apiStatus, reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
-import { describeStatus, describeSuccessor } from "../../../hub/rollout/status/run-status.ts";
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
-import { adviceFor, outlookOf } from "./outlook.ts";
-import { ALL_COUNTED, sampleOf } from "./samples.ts";
+import { type Reason, WHOLE_RUN } from "../../../hub/rollout/model/reason.ts";
+import { describeSuccessor } from "../../../hub/rollout/status/run-status.ts";
+import { adviceFor, sentencesFor } from "./outlook.ts";
+import { sampleOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 
-const GATE = { wave: "lab", of: 4, needed: 2, waitingFor: sampleOf("succeeded", "a", "b"), ...ALL_COUNTED };
-const SILENT = { kind: "quorum", counted: 1, silent: true, ...GATE } as const;
-const HARMED = { kind: "moving", healthy: 4, harm: { bundle: "dns" }, ...GATE } as const;
-const ELSEWHERE = { kind: "person", who: "hub", reason: "it has failed elsewhere", elsewhere: true } as const;
+const SITES = { wave: "lab", sites: sampleOf("succeeded", "a", "b") };
+const SILENT: Reason = { kind: "silent", ...SITES, counted: 1, of: 4, needed: 2 };
+const HARM: Reason<"suspect"> = { kind: "suspect", ...SITES, trouble: "harm", bundle: "dns", of: 4, since: 0 };
 
-it.each<[string, RunStatus, RegExp]>([
+it.each<[string, Reason, RegExp]>([
   ["a silent wave says how many sites must report", SILENT, /3 of 4 sites fell silent.* hears from 2 sites/],
   ["a limited role sees no counts of a silent wave", { ...SILENT, partial: true }, /^\D*fell silent\D*$/],
-  ["a limited role sees no counts of harmed sites", { ...HARMED, partial: true }, /^\D*dns has been unhealthy\D*$/],
+  ["a limited role sees no counts of harmed sites", { ...HARM, partial: true }, /^\D*dns has been unhealthy\D*$/],
   [
     "harm is not compared if there are no other sites",
-    { ...HARMED, harm: { bundle: "dns", others: { unhealthy: 0, of: 0 } } },
+    { ...HARM, others: { unhealthy: 0, of: 0 } },
     /at 2 of 4 sites in wave "lab" since their update to the version\. The hub has too little history[^.]*\. This concerns/,
   ],
   [
     "a pause for harm names the harmed bundle",
-    {
-      kind: "paused",
-      why: { kind: "cannotPass", wave: "lab", failed: GATE.waitingFor.first, counted: 4, needed: 2, harm: HARMED.harm },
-    },
+    { kind: "harmed", ...SITES, counted: 4, needed: 2, bundle: "dns" },
     /^Paused because dns has been unhealthy at 2 of 4 sites/,
   ],
   [
     "a run without Pods that has not begun has stopped nothing yet",
-    { kind: "paused", why: { kind: "nobody", wave: null, sites: 4, stopsPods: true } },
+    { kind: "no-pods", ...WHOLE_RUN },
     /has no Pods, and would stop the application/,
   ],
-])("%s", (_, status, sentence) => {
-  expect(describeStatus(outlookOf(status))).toMatch(sentence);
+])("%s", (_, reason, sentence) => {
+  expect(sentencesFor(reason)).toMatch(sentence);
 });
 
 it("a pause for failures in another rollout blames no person, and suggests a fix", () => {
-  expect(reasonOfPause(ELSEWHERE).kind).toBe("elsewhere");
-  expect(adviceFor(ELSEWHERE, "north")).toMatch(/^Release a fix.*skerry rollout resume north/);
+  const elsewhere: Reason = { kind: "elsewhere", ...WHOLE_RUN, message: "it has failed elsewhere" };
+  expect(sentencesFor(elsewhere)).toBe("Paused because it has failed elsewhere.");
+  expect(adviceFor(elsewhere, "north")).toMatch(/^Release a fix.*skerry rollout resume north/);
 });
 
 it("a pause for an invalid file blames no person", () => {
-  expect(reasonOfPause({ kind: "file", words: "it has no version" }).kind).toBe("file");
+  expect(sentencesFor({ kind: "file", ...WHOLE_RUN, message: "it has no version" })).toMatch(
+    /^Paused because its file/,
+  );
 });
 
 it("a run without a successor says that its rollout has ended", () => {
@@ -85,8 +83,6 @@ it.each([
     what: "",
     site: "a",
   }));
-  const heldBy: [Reason] = [
-    { kind: "losses", wave: "lab", sites: GATE.waitingFor, losses, ...(partial && { partial }) },
-  ];
-  expect(describeStatus({ status: apiStatus({ kind: "held", heldBy }), heldBy })).toMatch(sentence);
+  const reason: Reason = { kind: "losses", ...SITES, losses, ...(partial && { partial }) };
+  expect(sentencesFor(reason)).toMatch(sentence);
 });

@@ -166,7 +166,7 @@ export function resultOf({ runs, sets, states }: Decision) {
   return {
     runs: runs.map(({ sites, ...run }) => ({ ...run, sites: [...sites] })),
     sets: sets.toSorted((a, b) => (a.site < b.site ? -1 : 1)),
-    statuses: states.map(({ status }) => status),
+    outlooks: states.map(({ heldBy, siteSummary }) => ({ heldBy, siteSummary })),
   };
 }
 

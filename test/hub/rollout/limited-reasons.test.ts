@@ -1,11 +1,12 @@
 /** A person with a limited role learns why a run waits, but nothing about the sites of others. */
+
 import { describe, expect, it } from "vitest";
 import { limitStatus, type StatusLimits } from "../../../hub/people/limit-status.ts";
+import type { RunOutlook } from "../../../hub/rollout/model/outlook.ts";
 import type { Reason, ReasonKind } from "../../../hub/rollout/model/reason.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
-import { apiStatus } from "../../../hub/rollout/status/api-status.ts";
-import type { RunOutlook } from "../../../hub/rollout/status/run-status.ts";
+import { held } from "./outlook.ts";
 import { ALL_COUNTED, memberOf, runOf, sampleOf } from "./samples.ts";
 
 type Sites = Record<string, Partial<SiteProgress>>;
@@ -52,7 +53,7 @@ function reasonWith(kind: ReasonKind, figures: object): Reason {
 }
 
 function seenBy(limits: StatusLimits, reason: Reason): RunOutlook {
-  return limitStatus({ status: apiStatus({ kind: "held", heldBy: [reason] }), heldBy: [reason] }, limits);
+  return limitStatus(held(reason), limits);
 }
 
 const PROGRESS = { healthy: 2, of: 5, needed: 4, absent: ALL_COUNTED };
@@ -103,17 +104,13 @@ describe.each<[ReasonKind, figures: object, ownFigures: object]>([
   const reason = reasonWith(kind, figures);
 
   it("is unchanged for a person who sees everything", () => {
-    const { status, heldBy } = seenBy(EVERYTHING, reason);
-    expect(heldBy).toEqual([reason]);
-    expect(status).not.toHaveProperty("partial");
+    expect(seenBy(EVERYTHING, reason)).toEqual(held(reason));
   });
 
   it("names and counts only the sites of a limited role", () => {
     const seen = seenBy(SOME_SITES, reason);
     expect(seen.heldBy).toMatchObject([{ kind, partial: true, ...ownFigures }]);
     expect(JSON.stringify(seen)).not.toMatch(/foreign|900/);
-    // Released clients do not expect `partial` in these three kinds of status.
-    expect("partial" in seen.status).toBe(!["stopped", "staging", "after"].includes(kind));
   });
 });
 

@@ -1,64 +1,52 @@
-import { NO_SITES, type Reason, WHOLE_RUN } from "../../../hub/rollout/model/reason.ts";
+/** These functions build what the gates leave with a run, for tests that play no run. */
+import type { Completion, Rollback, RunOutlook, SiteSummary } from "../../../hub/rollout/model/outlook.ts";
+import { allOf, NO_SITES, type Reason, WHOLE_RUN } from "../../../hub/rollout/model/reason.ts";
 import { pendingProgress } from "../../../hub/rollout/model/site-progress.ts";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
+import type { Details } from "../../../hub/rollout/status/reason-row.ts";
 import { rowOf } from "../../../hub/rollout/status/reasons.ts";
-import type { RunOutlook } from "../../../hub/rollout/status/run-status.ts";
-import type { PauseReason, RunStatus } from "../../../shared/contract/api/run-status.ts";
-import { memberOf, runOf } from "./samples.ts";
+import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
+import type { Failure } from "../../../shared/contract/api/run-status.ts";
+import { ALL_COUNTED, memberOf, runOf, sampleOf } from "./samples.ts";
 
-/** Many tests state a run by its status in the API. This adds the reasons behind such a status. */
-export function outlookOf(status: RunStatus): RunOutlook {
-  const partial = "partial" in status ? ({ partial: true } as const) : {};
-  return { status, heldBy: reasonsOf(status).map((reason) => ({ ...reason, ...partial })) };
+export function held(...heldBy: Reason[]): RunOutlook {
+  return { heldBy, siteSummary: {} };
 }
 
-function reasonsOf(status: RunStatus): Reason[] {
-  switch (status.kind) {
-    case "paused":
-      return [status.why, ...(status.also ?? [])].map(reasonOfPause);
-    case "after":
-      return [{ ...WHOLE_RUN, ...status }];
-    case "queued": {
-      const { run, rollout, site, sites } = status;
-      return [{ kind: "queued", ...WHOLE_RUN, first: { run, rollout, site, sites } }];
-    }
-    case "approval":
-      return [{ ...status, kind: status.takeovers ? "takeovers" : "approval", sites: NO_SITES } as Reason];
-    case "preparing":
-    case "moving":
-    case "soaking":
-    case "quorum": {
-      const { offline, held, deferred } = status;
-      const figures = { wave: null, ...status, absent: { offline, held, deferred } };
-      if (status.kind === "quorum") {
-        const kind = status.returning
-          ? "reconnecting"
-          : status.silent
-            ? "silent"
-            : status.byDrive
-              ? "drives"
-              : "quorum";
-        return [{ ...figures, kind, sites: offline, visits: status.byDrive } as Reason];
-      }
-      if (status.kind !== "moving") return [{ ...figures, sites: status.waitingFor } as Reason];
-      const kind = status.conflict ? "conflict" : status.broken ? "broken" : status.harm ? "suspect" : "updating";
-      return [
-        {
-          ...figures,
-          ...(status.harm && { ...status.harm, trouble: "harm", since: Date.now() }),
-          kind,
-          sites: status.waitingFor,
-        } as Reason,
-      ];
-    }
-    default:
-      return [];
-  }
+export function completed(figures: Partial<Completion> = {}, more: SiteSummary = {}): RunOutlook {
+  return { heldBy: [], siteSummary: { completion: { healthy: 1, of: 1, behind: NO_SITES, ...figures }, ...more } };
+}
+
+export function rollback(because: Reason, figures: Partial<Rollback> = {}, more: SiteSummary = {}): RunOutlook {
+  const allBack = { because, back: 1, of: 1, behind: NO_SITES, left: [], jobs: [] };
+  return { heldBy: [], siteSummary: { rollback: { ...allBack, ...figures }, ...more } };
+}
+
+export function byPerson(who: string, reason: string): Reason<"person"> {
+  return { kind: "person", ...WHOLE_RUN, who, reason };
+}
+
+export function byFile(message: string): Reason<"file"> {
+  return { kind: "file", ...WHOLE_RUN, message };
+}
+
+export function failures(failed: readonly Failure[], figures: Partial<Reason<"failures">> = {}): Reason<"failures"> {
+  return { kind: "failures", wave: "lab", sites: allOf(failed), ended: 1, over: "2%", ...figures };
+}
+
+/** By default, the wave `lab` waits for its only site. */
+export function updating(figures: Partial<Reason<"updating">> = {}): Reason<"updating"> {
+  const sites = sampleOf("applying", "s-1");
+  return { kind: "updating", wave: "lab", sites, healthy: 0, of: 1, needed: 1, absent: ALL_COUNTED, ...figures };
+}
+
+/** Returns what people read about a run that has this outlook, or is held by only this reason. */
+export function sentencesFor(subject: RunOutlook | Reason, details?: Partial<Details>): string {
+  const outlook = "kind" in subject ? held(subject) : subject;
+  return describeStatus({ run: runOf([memberOf("a")]), ...outlook }, details);
 }
 
 /** Returns the advice for a run of this rollout that has this pause. */
-export function adviceFor(why: PauseReason, rollout: string): string | null | undefined {
-  const reason = reasonOfPause(why);
+export function adviceFor(reason: Reason, rollout: string): string | null | undefined {
   const run = runOf([memberOf("a")]);
   const sites = run.sites.with(
     reason.sites.first.map(({ site, ...result }) => [site, { ...pendingProgress(0, 0), ...result }]),

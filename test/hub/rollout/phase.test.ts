@@ -54,12 +54,13 @@ it.each([
   ["north names v1 prepared", null],
 ])("after `%s`, a hub that waits for its sites names the wave %s", (event, wave) => {
   const { hub } = fleetAfter(`a opens, ${event}, the hub restarts`);
-  expect(hub.decision?.states[0]?.status).toMatchObject({ kind: "quorum", returning: true, wave });
+  expect(hub.decision?.states[0]?.heldBy).toMatchObject([{ kind: "reconnecting", wave }]);
 });
 
-it("the status of a paused run leaves out its empty lists", () => {
+it("the summary of a paused run leaves out its empty lists", () => {
   const { hub } = fleetAfter("a opens, c opens in the south, north names v1, south names v1, revert south");
-  expect(hub.decision?.states[0]?.status).toStrictEqual({ kind: "paused", why: expect.anything() });
+  const [state] = hub.decision?.states ?? [];
+  expect([state?.run.phase.kind, state?.siteSummary]).toStrictEqual(["paused", {}]);
 });
 
 it("a site that joins a run and has failed already gets a notice", () => {

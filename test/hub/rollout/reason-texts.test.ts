@@ -1,11 +1,11 @@
 /** These are the sentences and the advice that depend on the figures of a reason, or on its run. */
+
 import { describe, expect, it } from "vitest";
 import type { Reason, ReasonKind } from "../../../hub/rollout/model/reason.ts";
-import type { Run } from "../../../hub/rollout/model/run.ts";
+import type { Phase, Run } from "../../../hub/rollout/model/run.ts";
 import { NO_DETAILS } from "../../../hub/rollout/status/reason-row.ts";
 import { judgeRun, reasonSentences, rowOf } from "../../../hub/rollout/status/reasons.ts";
 import { describeBaseline, describeTrouble } from "../../../hub/rollout/status/trouble-texts.ts";
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { ALL_COUNTED, memberOf, runOf, sampleOf, specOf, targetOf } from "./samples.ts";
 
 const RUN = runOf([memberOf("a")]);
@@ -117,5 +117,5 @@ it("only a suspicion with figures says that the hub has too little history", () 
 });
 
 it.each(["reverting", "reverted", "aborted"])("a run that is %s has failed", (kind) => {
-  expect(judgeRun({ status: { kind } as RunStatus, heldBy: [] })).toEqual({ hasFailed: true, needsPerson: false });
+  expect(judgeRun({ run: { phase: { kind } as Phase }, heldBy: [] })).toEqual({ hasFailed: true, needsPerson: false });
 });

@@ -20,14 +20,15 @@ it("a soaking wave also names its missing quorum and approval, and calls nobody 
   expect(describeStatus(state)).toMatch(
     /^Wave "lab" has soaked .* Also, in wave "lab", too few sites are available\. Also, wave "lab" has 0 of 1 approvals\.$/,
   );
-  expect(state.status.kind).toBe("soaking");
+  expect(state.run.phase).toMatchObject({ kind: "rolling", step: "soaking" });
   expect(judgeRun(state)).toEqual({ hasFailed: false, needsPerson: false });
 });
 
 it("a paused run lists its pauses first, and then what its gate waits for", () => {
-  const { heldBy, status } = stateAfter(`${SOAKING_ALONE}, the fleet is frozen, pause north`);
+  const { heldBy, run } = stateAfter(`${SOAKING_ALONE}, the fleet is frozen, pause north`);
   expect(heldBy.map(({ kind }) => kind)).toEqual(["person", "freeze", "updating", "approval"]);
-  expect(status).toMatchObject({ kind: "paused", why: { who: "ada" }, also: [{ who: "bob" }] });
+  expect(heldBy.slice(0, 2)).toMatchObject([{ who: "ada" }, { who: "bob" }]);
+  expect(run.phase).toMatchObject({ kind: "paused", because: { who: "ada" } });
 });
 
 const SITES = { wave: "lab", sites: sampleOf("failed", "a", "b") };
@@ -52,6 +53,6 @@ it.each<[string, Reason[], finding: string | null, hasFailed: boolean, needsPers
   ["a person's pause, and then failures", [reasonWith("person"), reasonWith("failures")], "run-failed", true, true],
 ])("the finding and the verdict for %s", (_, heldBy, finding, hasFailed, needsPerson) => {
   expect(findingOf(heldBy)).toBe(finding);
-  const { status } = stateAfter(SOAKING_ALONE);
-  expect(judgeRun({ status, heldBy })).toEqual({ hasFailed, needsPerson });
+  const { run } = stateAfter(SOAKING_ALONE);
+  expect(judgeRun({ run, heldBy })).toEqual({ hasFailed, needsPerson });
 });

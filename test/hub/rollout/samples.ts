@@ -3,9 +3,10 @@ import { rememberHealthyTime } from "../../../hub/fleet/healthy-time.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { rememberOutages, rememberTrouble } from "../../../hub/fleet/trouble-record.ts";
 import { factsOfBundle, type HubFacts } from "../../../hub/rollout/facts/bundle-facts.ts";
+import type { NotCounted } from "../../../hub/rollout/model/reason.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { type RunOrder, startRun } from "../../../hub/rollout/requests/start-run.ts";
-import type { NotCounted, SiteSample } from "../../../shared/contract/api/run-status.ts";
+import type { SiteSample } from "../../../shared/contract/api/run-status.ts";
 import {
   type Rollout,
   rolloutFile,

@@ -21,7 +21,7 @@ export function describePlan({ waves, left, doubly, passedOver = [], own = [] }:
 /** `sets`: from `describeSet`. `commands`: the events of the commands since the last turn. */
 export function describeTurn(
   before: Run,
-  { run, status, heldBy }: RunState,
+  { run, heldBy, siteSummary }: RunState,
   now: number,
   sets: readonly string[],
   commands: readonly string[],
@@ -32,8 +32,8 @@ export function describeTurn(
   const { phase, plan } = run;
   const state = phase.kind === "rolling" ? `rolling ${plan.waves[phase.wave]?.name} ${phase.step}` : phase.kind;
   return [
-    `+${now / 1000}s ${run.id} ${state} | ${describeStatus({ status, heldBy })}`,
-    ...("excused" in status ? [`  excused ${status.excused?.join(" ")}`] : []),
+    `+${now / 1000}s ${run.id} ${state} | ${describeStatus({ run, heldBy, siteSummary })}`,
+    ...(siteSummary.excused ? [`  excused ${siteSummary.excused.join(" ")}`] : []),
     ...changedOutcomes(before, run).map((line) => `  ${line}`),
     ...sets.toSorted((a, b) => placeOf(a) - placeOf(b)).map((line) => `  ${line}`),
     ...[...commands, ...notices].map((words) => `  notice ${words}`),

@@ -3,7 +3,7 @@ import { factsOfBundle } from "../../../hub/rollout/facts/bundle-facts.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { isRevertInGit } from "../../../hub/rollout/requests/file-change.ts";
 import { runsToArchive } from "../../../hub/rollout/retention/runs-to-archive.ts";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
+import { byFile } from "./outlook.ts";
 import { memberOf, runOf, targetOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 
@@ -25,7 +25,7 @@ it.each<[string, Partial<Run>, string[]]>([
   ["it stays until its phase shows that it has ended", { phase: { kind: "planned" } }, []],
   [
     "it stays if its rollback has not been counted",
-    { revert: { because: reasonOfPause({ kind: "file", words: "" }), covers: "rollout", jobs: [], at: 0, term: 1 } },
+    { revert: { because: byFile(""), covers: "rollout", jobs: [], at: 0, term: 1 } },
     [],
   ],
 ])("%s", (_, oldest, archived) => {

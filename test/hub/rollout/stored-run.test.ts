@@ -4,6 +4,7 @@ import { allOf, type Reason, WHOLE_RUN } from "../../../hub/rollout/model/reason
 import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { changesToStore, runFromStore } from "../../../hub/rollout/model/stored-run.ts";
 import { withPhase } from "../../../hub/rollout/status/phase.ts";
+import { held } from "./outlook.ts";
 import { memberOf, runOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 
@@ -73,9 +74,8 @@ it.each<Reason>([
   { kind: "restarted", ...SITES, counted: 1, times: 3 },
   { kind: "harmed", ...SITES, counted: 1, needed: 1, bundle: "dns", seconds: 90 },
 ])("the pause $kind is no new pause after a restart", (reason) => {
-  const status = { kind: "held", heldBy: [reason] } as const;
   const pauses = reason.wave === null ? [] : [{ kind: "gate", verdict: reason } as const];
-  const run = withPhase({ ...runOf([memberOf("a")]), pauses }, status, 5);
+  const run = withPhase({ ...runOf([memberOf("a")]), pauses }, held(reason), 5);
   const loaded = runFromStore(JSON.parse(JSON.stringify(changesToStore(run, undefined))));
-  expect(withPhase(loaded, status, 9)).toBe(loaded);
+  expect(withPhase(loaded, held(reason), 9)).toBe(loaded);
 });

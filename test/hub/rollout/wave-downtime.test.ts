@@ -1,9 +1,10 @@
 /** What counts as downtime, and whose it is: docs/reference/rollout-rules.md#the-comparison */
+
 import { describe, expect, it } from "vitest";
 import { exposedSites, type TroubledSite, troubledSites } from "../../../hub/rollout/gates/wave-downtime.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { ago, DAY, gateInput, HOUR, MINUTE, rollingRun, type SiteFacts, type Trouble, updated } from "./gate-input.ts";
+import { byFile } from "./outlook.ts";
 import { targetOf } from "./samples.ts";
 
 function downtimeOf(site: SiteFacts, { otherRuns = [] as Run[], isInherited = false } = {}): TroubledSite[] {
@@ -81,7 +82,7 @@ describe("the version of another bundle", () => {
   }
 
   function rolledBack(minutes: number): Partial<Run> {
-    const [because, at] = [reasonOfPause({ kind: "file", words: "" }), ago(minutes)];
+    const [because, at] = [byFile(""), ago(minutes)];
     return { revert: { because, covers: "rollout", jobs: [], at, term: 1, finishedAt: at } };
   }
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Milestones, Phase } from "../../../hub/rollout/model/run.ts";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { type Delivery, deliveryOf as deliveryWithReverts } from "../../../hub/views/bundles/delivery.ts";
+import { byFile } from "../rollout/outlook.ts";
 
 const HOUR = 3_600_000;
 
@@ -71,7 +71,7 @@ test.each([
   [
     "a reverted run of 0.1.0 has failed",
     run(4, undefined, {
-      phase: { kind: "reverted", because: reasonOfPause({ kind: "file", words: "" }), at: 5 * HOUR },
+      phase: { kind: "reverted", because: byFile(""), at: 5 * HOUR },
     }),
     1,
   ],

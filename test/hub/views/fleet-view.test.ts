@@ -1,14 +1,13 @@
 import { describe, expect, it } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { versionNames } from "../../../hub/views/bundles/known-versions.ts";
 import { eventView, fleetView, rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
 import { fleetView as schema } from "../../../shared/contract/api/fleet.ts";
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { groupOfSite } from "../../../shared/findings/state-groups.ts";
 import { allowedVerbs, type RunPhase } from "../../../shared/run-verbs.ts";
-import { ALL_COUNTED, digestOf, memberOf, sampleOf } from "../rollout/samples.ts";
+import { byFile, held, updating } from "../rollout/outlook.ts";
+import { digestOf, memberOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
 const HOUR = 3_600_000;
@@ -156,15 +155,7 @@ describe("a run", () => {
     "s-2": [1, "pending"],
     "s-9": [1, "pending"],
   } as const;
-  const because: RunStatus = {
-    kind: "moving",
-    wave: "lab",
-    healthy: 1,
-    of: 2,
-    needed: 2,
-    waitingFor: sampleOf("applying", "s-1"),
-    ...ALL_COUNTED,
-  };
+  const because = held(updating({ healthy: 1, of: 2, needed: 2 }));
 
   it("has its waves with counts, the status as data and in words, and the allowed verbs", () => {
     const view = fleetView(snapshotOf({ runs: [seen(runOf(outcomes), because)] }));
@@ -199,9 +190,9 @@ describe("a run", () => {
   it.each([
     [{ kind: "planned" }, [null, null]],
     [{ kind: "rolling", wave: 1, step: "soaking", since: NOW }, ["rest", "soaking"]],
-    [{ kind: "paused", because: reasonOfPause({ kind: "file", words: "gone" }), since: NOW }, ["lab", null]],
-    [{ kind: "reverting", because: reasonOfPause({ kind: "file", words: "x" }), since: NOW }, [null, null]],
-    [{ kind: "reverted", because: reasonOfPause({ kind: "file", words: "x" }), at: NOW }, [null, null]],
+    [{ kind: "paused", because: byFile("gone"), since: NOW }, ["lab", null]],
+    [{ kind: "reverting", because: byFile("x"), since: NOW }, [null, null]],
+    [{ kind: "reverted", because: byFile("x"), at: NOW }, [null, null]],
     [{ kind: "completed", at: NOW }, [null, null]],
     [{ kind: "aborted", who: "ann", reason: "no", at: NOW }, [null, null]],
     [{ kind: "superseded", by: "pos-3", at: NOW }, [null, null]],

@@ -1,14 +1,16 @@
 import { expect, it } from "vitest";
+import type { RunOutlook } from "../../../hub/rollout/model/outlook.ts";
+import { allOf, type Reason, WHOLE_RUN } from "../../../hub/rollout/model/reason.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
 import { fleetView, rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
-import type { PauseReason, RunStatus } from "../../../shared/contract/api/run-status.ts";
 import type { SiteEvent } from "../../../shared/contract/messages/event.ts";
 import type { Grant } from "../../../shared/grants/grant.ts";
 import { ScriptedHub } from "../http/hub.ts";
+import { completed, failures, held, rollback, updating } from "../rollout/outlook.ts";
 import { digestOf, sampleOf, targetOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 import { attentionOf } from "./shown.ts";
@@ -65,46 +67,46 @@ function shared(more: Partial<Run> = {}): Run {
 }
 
 const failed = [{ site: "x-1", outcome: "failed", code: "unhealthy" }] as const;
-const away = { offline: sampleOf("offline", "x-1"), held: sampleOf("held", "x-2"), deferred: sampleOf("deferred") };
+const absent = { offline: sampleOf("offline", "x-1"), held: sampleOf("held", "x-2"), deferred: sampleOf("deferred") };
 const some = sampleOf("applying", "n-1", "x-1");
-const wave = { wave: "lab", healthy: 7, of: 77, needed: 77, waitingFor: some, ...away };
-const reasons: PauseReason[] = [
-  { kind: "failures", wave: "lab", failed, ended: 77, over: "2%" },
-  { kind: "cannotPass", wave: "lab", failed, counted: 77, needed: 77 },
-  { kind: "notReady", failed, counted: 77, needed: 77 },
-  { kind: "nobody", wave: "lab", sites: 77 },
-  { kind: "nobody", wave: "lab", sites: 77, unhealthyBefore: ["x-1"] },
-  { kind: "cannotPass", wave: "lab", failed, counted: 77, needed: 77, broken: true },
-  { kind: "silent", sites: ["x-1"], of: 77, atMost: "2%" },
+const wave = updating({ healthy: 7, of: 77, needed: 77, sites: some, absent });
+const shortfall = { wave: "lab", sites: allOf(failed), counted: 77, needed: 77 };
+const pauses: Reason[] = [
+  failures(failed, { ended: 77 }),
+  { kind: "cannot-pass", ...shortfall },
+  { kind: "not-ready", ...shortfall, wave: null },
+  { kind: "no-sites", ...WHOLE_RUN, wave: "lab", leftOut: 77 },
+  { kind: "unhealthy-before", wave: "lab", sites: allOf(failed), leftOut: 77 },
+  { kind: "stayed-broken", ...shortfall },
+  { kind: "too-many-offline", wave: null, sites: absent.offline, of: 77, atMost: "2%" },
+];
+const waits: Reason[] = [
+  { kind: "preparing", wave: null, ready: 7, of: 77, needed: 77, sites: some, notReady: some, absent },
+  wave,
+  { ...wave, kind: "soaking", shortestSeconds: 1, soakSeconds: 2 },
+  { kind: "quorum", wave: "lab", sites: absent.offline, counted: 7, of: 77, needed: 77, absent },
+  { kind: "after", ...WHOLE_RUN, rollout: "xray", forSeconds: null, soakSeconds: 1 },
+  { kind: "queued", ...WHOLE_RUN, first: { run: "xray-1", rollout: "xray", site: "x-1", sites: 77 } },
 ];
 const back = { back: 7, of: 77, behind: some, left: ["x-3"], jobs: [{ job: "migrate", sites: 77 }] };
-const statuses: RunStatus[] = [
-  { kind: "preparing", ready: 7, of: 77, needed: 77, waitingFor: some, notReady: some, ...away },
-  { kind: "moving", ...wave },
-  { kind: "moving", ...wave, broken: true, excused: ["x-2"] },
-  { kind: "completed", healthy: 7, of: 77, behind: some, excused: ["x-1"] },
-  { kind: "soaking", shortestSeconds: 1, soakSeconds: 2, ...wave },
-  { kind: "quorum", wave: "lab", counted: 7, of: 77, needed: 77, ...away },
-  { kind: "after", rollout: "xray", forSeconds: null, soakSeconds: 1 },
-  { kind: "queued", run: "xray-1", rollout: "xray", site: "x-1", sites: 77 },
-  { kind: "completed", healthy: 7, of: 77, behind: some },
-  ...reasons.map((why): RunStatus => ({ kind: "paused", why })),
-  ...reasons.flatMap((why): RunStatus[] => [
-    { kind: "reverting", why, ...back },
-    { kind: "reverted", why, ...back },
-  ]),
+const done = { healthy: 7, of: 77, behind: some };
+const outlooks: (readonly [string, RunOutlook])[] = [
+  ...[...waits, ...pauses].map((reason) => [`held by ${reason.kind}`, held(reason)] as const),
+  ...pauses.map((reason) => [`reverted for ${reason.kind}`, rollback(reason, back, { keeping: some })] as const),
+  ["broken", { heldBy: [{ ...wave, kind: "broken" }], siteSummary: { excused: ["x-2"] } }],
+  ["paused while sites finish", { heldBy: pauses.slice(0, 1), siteSummary: { finishing: some, keeping: some } }],
+  ["completed", completed(done)],
+  ["completed by drive", completed({ ...done, byDrive: { updated: 7, of: 77 } })],
+  ["completed with excused sites", completed(done, { excused: ["x-1"] })],
 ];
 
-it.each(statuses.map((status) => [status.kind, "why" in status ? status.why.kind : "", status] as const))(
-  "no view of a run that is %s %s names or counts what belongs to the other team",
-  (_kind, _why, status) => {
-    const run = seen(shared(), status);
-    const limited = limitSnapshot(fleet([{ ...run, preview: { rows: [], more: 0, sites: 77 } }]), NORTH);
-    const text = JSON.stringify([fleetView(limited), rolloutList(limited), exportFleet(limited)]);
-    expect(text).toContain('"n-1"');
-    expect(text).not.toMatch(/x-\d|xray|77/);
-  },
-);
+it.each(outlooks)("no view of a run that is %s names or counts what belongs to the other team", (_title, outlook) => {
+  const run = seen(shared(), outlook);
+  const limited = limitSnapshot(fleet([{ ...run, preview: { rows: [], more: 0, sites: 77 } }]), NORTH);
+  const text = JSON.stringify([fleetView(limited), rolloutList(limited), exportFleet(limited)]);
+  expect(text).toContain('"n-1"');
+  expect(text).not.toMatch(/x-\d|xray|77/);
+});
 
 it("a run shows the own sites with their counts, their diff, and the verbs that concern no others", () => {
   const [run] = fleetView(limitSnapshot(fleet(), NORTH)).runs;

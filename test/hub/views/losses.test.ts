@@ -1,12 +1,11 @@
 import { expect, test } from "vitest";
 import { limitMember } from "../../../hub/people/limit-member.ts";
 import { limitStatus } from "../../../hub/people/limit-status.ts";
-import { allOf, type Reason } from "../../../hub/rollout/model/reason.ts";
-import { apiStatus } from "../../../hub/rollout/status/api-status.ts";
-import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
+import { allOf } from "../../../hub/rollout/model/reason.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { Loss } from "../../../shared/contract/messages/losses.ts";
 import { detailOf, siteRowOf } from "../../../shared/findings/causes.ts";
+import { held, sentencesFor } from "../rollout/outlook.ts";
 import { memberOf, reportOf, runOf, withReport } from "../rollout/samples.ts";
 import { NOW, siteOf, snapshotOf } from "./sample.ts";
 
@@ -38,10 +37,9 @@ test("nor does it see such a loss in the pause of its run", () => {
   const run = runOf([memberOf("a")]);
   const sites = allOf([{ site: "a", outcome: "succeeded", code: null }]);
   const losses = [OF_OFFICE, OWN].map((loss) => ({ ...loss, site: "a" }));
-  const heldBy: [Reason] = [{ kind: "losses", wave: "rest", sites, losses }];
   const sees = { seesSite: () => true, seesRollout: () => true, seesWholeBundle: true };
   const limits = { whole: run, run, runs: [], ...sees, seesBundle: (bundle: string) => bundle === "pos" };
-  const seen = limitStatus({ status: apiStatus({ kind: "held", heldBy }), heldBy }, limits);
-  expect(describeStatus(seen)).toContain("Service shop/web no longer selects any Pod");
+  const seen = limitStatus(held({ kind: "losses", wave: "rest", sites, losses }), limits);
+  expect(sentencesFor(seen)).toContain("Service shop/web no longer selects any Pod");
   expect(JSON.stringify(seen)).not.toContain("wages");
 });

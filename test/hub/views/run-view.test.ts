@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { byPerson, completed, failures, held, rollback } from "../rollout/outlook.ts";
 import { sampleOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
@@ -12,10 +12,10 @@ test.each([
   ["succeeded", /failed at 1 of 1 sites /],
 ] as const)("the reason of a pause, after the second site became %s", (second, words) => {
   const failed = [{ site: "s-1", outcome: "reverted", code: "unhealthy" } as const];
-  const why = { kind: "failures", wave: "lab", failed, ended: 1, over: "2%" } as const;
-  const phase = { kind: "paused", because: reasonOfPause(why), since: NOW } as const;
+  const because = failures(failed);
+  const phase = { kind: "paused", because, since: NOW } as const;
   const run = runOf({ "s-1": [0, "reverted"], "s-2": [0, second] }, { phase });
-  expect(fleetView(snapshotOf({ runs: [seen(run, { kind: "paused", why })] })).runs[0]?.words).toMatch(words);
+  expect(fleetView(snapshotOf({ runs: [seen(run, held(because))] })).runs[0]?.words).toMatch(words);
 });
 
 test.each([
@@ -26,8 +26,7 @@ test.each([
   const members = [
     siteOf("s-1", { state, digest: run.target.digest.slice(0, 32), objects: { total: 3, healthy: 2, drifted: 0 } }),
   ];
-  const status = { kind: "completed", healthy: 0, of: 1, behind: sampleOf("verifying", "s-1") } as const;
-  const runs = [seen(run, status)];
+  const runs = [seen(run, completed({ healthy: 0, behind: sampleOf("verifying", "s-1") }))];
   expect(fleetView(snapshotOf({ members, runs })).runs[0]?.words).toContain(words);
 });
 
@@ -37,15 +36,9 @@ test.each([
   ["failed", "privilege", "one of its objects. s-1 is healthy on"],
   ["reverted", "unhealthy", "did not become healthy. s-1 has rolled back to"],
 ] as const)("a site that is %s with the code %s is told so: %s", (outcome, code, words) => {
-  const why = {
-    kind: "failures",
-    wave: "lab",
-    failed: [{ site: "s-1", outcome, code }],
-    ended: 1,
-    over: "0%",
-  } as const;
-  const run = runOf({ "s-1": [0, "pending"] }, { phase: { kind: "paused", because: reasonOfPause(why), since: NOW } });
-  const snapshot = snapshotOf({ members: [siteOf("s-1")], runs: [seen(run, { kind: "paused", why })] });
+  const because = failures([{ site: "s-1", outcome, code }], { over: "0%" });
+  const run = runOf({ "s-1": [0, "pending"] }, { phase: { kind: "paused", because, since: NOW } });
+  const snapshot = snapshotOf({ members: [siteOf("s-1")], runs: [seen(run, held(because))] });
   expect(fleetView(snapshot).runs[0]?.words).toContain(words);
 });
 
@@ -53,9 +46,8 @@ test.each([
   [{}, "1 of 1 sites is on the previous version."],
   [{ failed: { digest: shortenDigest(runOf({}).target.digest), code: "unhealthy" } }, "1 of 1 sites has rolled back."],
 ] as const)("after a revert, a site has rolled back only if it had applied the version: %o", (item, words) => {
-  const why = { kind: "person", who: "ada", reason: "wrong prices" } as const;
-  const revert = { because: reasonOfPause(why), covers: "rollout", jobs: [], at: NOW, term: 1 } as const;
-  const status = { kind: "reverted", why, back: 1, of: 1, behind: sampleOf("pending"), left: [], jobs: [] } as const;
-  const runs = [seen(runOf({ "s-1": [0, "reverted"] }, { revert }), status)];
+  const because = byPerson("ada", "wrong prices");
+  const revert = { because, covers: "rollout", jobs: [], at: NOW, term: 1 } as const;
+  const runs = [seen(runOf({ "s-1": [0, "reverted"] }, { revert }), rollback(because))];
   expect(fleetView(snapshotOf({ members: [siteOf("s-1", item)], runs })).runs[0]?.words).toContain(words);
 });

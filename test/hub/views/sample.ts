@@ -1,21 +1,20 @@
 import type { FleetMember, Site } from "../../../hub/fleet/site.ts";
 import type { Blocker } from "../../../hub/rollout/facts/blockers.ts";
+import type { RunOutlook } from "../../../hub/rollout/model/outlook.ts";
 import { ProgressMap } from "../../../hub/rollout/model/progress-map.ts";
 import { type Phase, type Run, UNTOUCHED } from "../../../hub/rollout/model/run.ts";
 import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { availableVerbs } from "../../../hub/rollout/requests/verb-rules.ts";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
-import { reasonOf } from "../../../hub/rollout/status/reasons.ts";
+import { isPause, reasonOf } from "../../../hub/rollout/status/reasons.ts";
 import type { BehindReason, Standing } from "../../../hub/rollout/status/standing.ts";
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { BlockedVersion } from "../../../shared/contract/messages/blocked.ts";
 import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { rootDocument } from "../../support/fleet.ts";
-import { outlookOf } from "../rollout/outlook.ts";
-import { memberOf, reportOf, sampleOf, specOf, targetOf } from "../rollout/samples.ts";
+import { completed } from "../rollout/outlook.ts";
+import { memberOf, reportOf, specOf, targetOf } from "../rollout/samples.ts";
 
 /** Builders for snapshots of the hub at one time. */
 
@@ -161,15 +160,13 @@ export function blockersOf({ pauses }: Run): Blocker[] {
   return pauses.map((pause) => ({ kind: pause.kind, id: pause.kind, reason: reasonOf(pause) }));
 }
 
-export function seen(
-  run: Run,
-  status: RunStatus = { kind: "completed", healthy: 1, of: 1, behind: sampleOf("pending") },
-): RunSnapshot {
-  const paused =
-    status.kind === "paused" && inPhase({ kind: "paused", because: reasonOfPause(status.why), since: NOW });
+export function seen(run: Run, { heldBy, siteSummary }: RunOutlook = completed()): RunSnapshot {
+  const [first] = heldBy;
+  const paused = first && isPause(first) && inPhase({ kind: "paused", because: first, since: NOW });
   return {
     run,
-    ...outlookOf(status),
+    heldBy,
+    siteSummary,
     blockers: blockersOf(run.pauses.length > 0 ? run : { ...run, ...paused }),
     ...availableVerbs(run, blockersOf(run)),
   };

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { siteReasons } from "../../../hub/views/sites/site-reasons.ts";
 import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
+import { byPerson } from "../rollout/outlook.ts";
 import { digestOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
@@ -54,8 +54,7 @@ it.each<[string, FleetMember, readonly Run[], string | null]>([
 });
 
 it("in a rollback, a site waits for the version that it had before", () => {
-  const why = { kind: "person", who: "ada", reason: "slow" } as const;
-  const phase = { kind: "reverting", because: reasonOfPause(why), since: NOW } as const;
+  const phase = { kind: "reverting", because: byPerson("ada", "slow"), since: NOW } as const;
   const run = runOf({ "s-1": [0, "pending"] }, { phase });
   const back = siteOf("s-1", { digest: short }, { assigned: 1 });
   expect(reason(back, [run])).toMatch(/^has not started [0-9a-f]{12}$/);

@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import { statusLines } from "../../../cli/commands/fleet/status-text.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";
 import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
@@ -11,7 +10,8 @@ import type { ReportItem } from "../../../shared/contract/messages/report.ts";
 import { statusOf } from "../../../shared/findings/status/fleet-status.ts";
 import { seen as fileOf } from "../../contract/store/samples.ts";
 import { nodeOf } from "../../support/facts.ts";
-import { ALL_COUNTED, digestOf, sampleOf, targetOf } from "../rollout/samples.ts";
+import { failures, held, updating } from "../rollout/outlook.ts";
+import { digestOf, sampleOf, targetOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
 const IDS = Array.from({ length: 400 }, (_, index) => `s-${String(index).padStart(4, "0")}`);
@@ -61,18 +61,15 @@ function run(bundle: keyof typeof VERSIONS, outcomeOf: (id: string) => SiteOutco
 
 function runs(): RunSnapshot[] {
   const failed = ROLLED_BACK.map((site) => ({ site, outcome: "reverted", code: "unhealthy" }) as const);
-  const why = { kind: "failures", wave: "lab", failed, ended: 57, over: "2%" } as const;
+  const because = failures(failed, { ended: 57 });
   const ofPos = (id: string) =>
     ROLLED_BACK.includes(id) ? "reverted" : UPDATED.includes(id) ? "succeeded" : "pending";
-  const progress = { wave: "lab", healthy: 18, of: 20, needed: 20, waitingFor: sampleOf("verifying"), ...ALL_COUNTED };
+  const progress = updating({ healthy: 18, of: 20, needed: 20, sites: sampleOf("verifying") });
   return [
-    seen(run("pos", ofPos, { phase: { kind: "paused", because: reasonOfPause(why), since: NOW } }), {
-      kind: "paused",
-      why,
-    }),
+    seen(run("pos", ofPos, { phase: { kind: "paused", because, since: NOW } }), held(because)),
     seen(
       run("pos-backup", (id) => (BACKED_UP.includes(id) ? "succeeded" : "pending")),
-      { kind: "moving", ...progress },
+      held(progress),
     ),
     seen(run("pos-cameras", () => "succeeded", { phase: { kind: "completed", at: NOW } })),
   ];

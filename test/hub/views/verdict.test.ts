@@ -21,9 +21,11 @@ test.each<[Blocker["kind"][], hasFailed: boolean, needsPerson: boolean]>([
   [["freeze", "staging"], true, true],
   [["freeze", "stopped"], true, true],
 ])("a run that is paused by %j has failed: %s, and needs a person: %s", (kinds, hasFailed, needsPerson) => {
-  const status = { kind: "paused", why: { kind: "person", ...BY_ADA } } as const;
   const heldBy = kinds.map((kind) => ({ kind: kind === "gate" ? "failures" : kind }) as Reason);
-  expect(judgeRun({ status, heldBy })).toEqual({ hasFailed, needsPerson });
+  expect(judgeRun({ run: { phase: { kind: "paused", because: heldBy[0] as Reason, since: 0 } }, heldBy })).toEqual({
+    hasFailed,
+    needsPerson,
+  });
 });
 
 /** Production has these settings for 1.1.0, which is then reverted in staging. */

@@ -1,6 +1,6 @@
+import { waitLabel } from "../../../hub/features/metrics/wait-label.ts";
 import type { Reason } from "../../../hub/rollout/model/reason.ts";
 import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
-import type { RunStatus } from "../../../shared/contract/api/run-status.ts";
 import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { isHealthy } from "../../../shared/contract/messages/report.ts";
 import type { Hosts } from "../hub/hub-host.ts";
@@ -22,11 +22,12 @@ const OVER: ReadonlySet<string> = new Set(["completed", "reverted", "aborted", "
 const UNFINISHED: ReadonlySet<string> = new Set(["notified", "applying", "verifying"]);
 
 /** A run that has not started must wait for something that exists. */
-function checkPlanned(checker: InvariantChecker, id: string, because: RunStatus): void {
-  if (because.kind === "after" || because.kind === "approval") return;
-  const ahead = because.kind === "queued" ? checker.runs.get(because.run) : undefined;
-  if (because.kind === "queued" && ahead !== undefined && !OVER.has(ahead.phase.kind) && ahead.sites.has(because.site))
-    return;
+function checkPlanned(checker: InvariantChecker, id: string, [because]: readonly Reason[]): void {
+  if (because?.kind === "after" || because?.kind === "approval") return;
+  if (because?.kind === "queued") {
+    const ahead = checker.runs.get(because.first.run);
+    if (ahead !== undefined && !OVER.has(ahead.phase.kind) && ahead.sites.has(because.first.site)) return;
+  }
   checker.fail("settled", `${id} has not begun: ${JSON.stringify(because)}`, [id]);
 }
 
@@ -47,18 +48,19 @@ export function checkFinalState({ context, disk, hosts, sites }: End): void {
   const hub = hosts.leading?.hub ?? null;
   if (hub === null) return checker.fail("settled", "the hub did not come back", []);
   const { runs, members } = hub.read();
-  for (const { run, status, heldBy } of runs) {
+  for (const { run, heldBy, siteSummary } of runs) {
     const { phase } = run;
     const about = [run.id];
-    if (phase.kind === "planned") checkPlanned(checker, run.id, status);
+    if (phase.kind === "planned") checkPlanned(checker, run.id, heldBy);
     // Each window assigns the version to an offline site again, which is offline again later.
     const silentFor = durationMs(run.spec.site.offlineAfter);
     const isAsked = ({ outcome, since }: SiteProgress) => outcome === "notified" && queue.now - since < silentFor;
     if (run.spec.windows !== undefined && [...run.sites].some(([, progress]) => isAsked(progress))) continue;
-    if (phase.kind === "rolling" && !WAITS_FOR_PEOPLE.has(status.kind) && !waitsForTrouble(heldBy, checker, sites))
-      checker.fail("settled", `${run.id} is rolling still: ${JSON.stringify(status)}`, about);
+    const mayWait = WAITS_FOR_PEOPLE.has(waitLabel(phase, heldBy) ?? "");
+    if (phase.kind === "rolling" && !mayWait && !waitsForTrouble(heldBy, checker, sites))
+      checker.fail("settled", `${run.id} is rolling still: ${JSON.stringify(heldBy)}`, about);
     if (phase.kind === "reverting")
-      checker.fail("settled", `${run.id} is reverting still: ${JSON.stringify(status)}`, about);
+      checker.fail("settled", `${run.id} is reverting still: ${JSON.stringify(siteSummary)}`, about);
     if (phase.kind === "aborted" || phase.kind === "superseded") continue;
     for (const [site, { outcome }] of run.sites)
       if (UNFINISHED.has(outcome)) checker.fail("settled", `${site} is ${outcome} still in ${run.id}`, [site, run.id]);

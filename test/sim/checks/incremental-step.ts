@@ -19,13 +19,14 @@ export function compareWithFullStep(
     // The incremental step changes its counts in place, so it comes second.
     const whole = real(input);
     const taken = real(input, previous);
-    for (const [index, { run, status }] of whole.runs.entries()) {
+    for (const [index, { run, heldBy, siteSummary }] of whole.runs.entries()) {
       const other = taken.runs[index];
       const parts = {
         phase: [run.phase, other?.run.phase],
         sites: [[...run.sites], [...(other?.run.sites ?? [])]],
         given: [run.slotsTakenAt, other?.run.slotsTakenAt],
-        because: [status, other?.status],
+        because: [heldBy, other?.heldBy],
+        summary: [siteSummary, other?.siteSummary],
       };
       for (const [part, [a, b]] of Object.entries(parts)) {
         if (!isDeepStrictEqual(a, b)) differs(`${part} of ${run.id}: ${shortened(a, b)}`, run.id);

@@ -1,6 +1,6 @@
 import { authorize } from "../../../hub/http/auth/auth.ts";
 import { grantsOf } from "../../../hub/people/token-owner.ts";
-import { apiReason } from "../../../hub/rollout/status/api-status.ts";
+import { waitsForApproval } from "../../../hub/rollout/status/reasons.ts";
 import type { RunSnapshot } from "../../../hub/views/snapshot.ts";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import type { OperatorRequest } from "../checks/operator-requests.ts";
@@ -37,7 +37,7 @@ function look(story: StoryContext): void {
   const { random, queue } = context;
   const runs = hosts.leading?.hub?.read().runs.slice(-4) ?? [];
   if (runs.length === 0) return;
-  const waiting = runs.filter(({ status }) => status.kind === "approval");
+  const waiting = runs.filter(({ heldBy }) => waitsForApproval(heldBy));
   const seen = waiting.length > 0 && random.chance(0.7) ? random.pick(waiting) : random.pick(runs);
   const verb = drawVerb(story, seen);
   if (verb === null) return;
@@ -66,9 +66,9 @@ export function pauseAndRevert(story: StoryContext): void {
   context.queue.after(5_000, () => ask(story, who, revert));
 }
 
-function drawVerb({ context }: StoryContext, { run, status }: RunSnapshot): Verb | null {
+function drawVerb({ context }: StoryContext, { run, heldBy }: RunSnapshot): Verb | null {
   const { random } = context;
-  if (status.kind === "approval" && random.chance(0.8)) return "approve";
+  if (waitsForApproval(heldBy) && random.chance(0.8)) return "approve";
   const legal = (Object.keys(VERBS) as Verb[]).filter((verb) => allows(run, verb));
   return legal.length === 0 ? null : random.pick([...legal, ...legal.filter((verb) => !HARD.has(verb))]);
 }
@@ -92,12 +92,20 @@ function ask({ hosts, context }: StoryContext, person: (typeof PEOPLE)[number], 
   );
 }
 
+const PAUSED_BY_HUB: ReadonlySet<string> = new Set([
+  "restore",
+  "mirror",
+  "crashes",
+  "elsewhere",
+  "restarted",
+  "losses",
+]);
+
 /** Resumes the runs that a restored hub has paused. */
 export function resumeAfterRestore({ hosts, context }: StoryContext): void {
   const hub = hosts.leading?.hub ?? null;
   for (const { run } of hub?.read().runs ?? []) {
-    const why = run.phase.kind === "paused" ? apiReason(run.phase.because) : undefined;
-    if (why?.kind !== "person" || why.who !== "hub") continue;
+    if (run.phase.kind !== "paused" || !PAUSED_BY_HUB.has(run.phase.because.kind)) continue;
     context.trace.event(`operator resume ${run.id}`);
     context.trace.note(`operator resume ${run.id}`);
     hub?.act({ run: run.id, verb: "resume", who: "ada", reason: "the store is what we have" }).catch(() => {});

@@ -1,4 +1,5 @@
 /** This file lists what a row of the tables can expect. */
+import { waitLabel } from "../../../../hub/features/metrics/wait-label.ts";
 import { isRollbackRun, repeatsFor } from "../../../../hub/rollout/model/purpose.ts";
 import { rollbackPreview } from "../../../../hub/rollout/requests/record-revert.ts";
 import { unapprovedSites } from "../../../../hub/rollout/requests/takeover.ts";
@@ -52,7 +53,7 @@ const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standi
   "is stopped elsewhere": ({ standing }) => (standing.isStoppedElsewhere ? "yes" : "no"),
   "is blocked by": ({ blockers }) => words(blockers.map(({ kind }) => kind)),
   "has reached": ({ run }) => words(Object.keys(run.milestones ?? {})),
-  status: ({ status }) => status.kind,
+  status: ({ run, heldBy }) => waitLabel(run.phase, heldBy) ?? run.phase.kind,
   "is held by": ({ heldBy }) => words(heldBy.map(({ kind }) => kind)),
   says: (state) => describeStatus(state),
   stable: ({ standing: { stable } }) =>
