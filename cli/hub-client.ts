@@ -113,6 +113,8 @@ export class HubClient {
   #isNewEnough = false;
   /** Becomes true when the hub has answered a request without an error. */
   hasAnswered = false;
+  /** This is the version that the hub has named, even if it is too old for this program. */
+  version: string | null = null;
   /**
    * After the first answer, this is when the certificate of the hub or its proxy expires, in ms.
    */
@@ -358,6 +360,7 @@ export class HubClient {
   #requireNewEnough({ status, version, where }: Answer): void {
     // A hub names its version only once it has accepted the address and the login of a request.
     if (version === undefined && status >= 400 && ![400, 404].includes(status)) return;
+    this.version = version ?? null;
     this.#isNewEnough = version !== undefined && !isOlderRelease(version, VERSION);
     if (this.#isNewEnough) return;
     const which = version === undefined ? "" : `, because it has version ${version}`;

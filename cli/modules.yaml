@@ -224,7 +224,6 @@ checkout:
 # Ask the hub which agents the sites have, and say what a change needs of them.
 agents:
   - ask-hub.ts
-  - old-agents.ts
   - rights-steps.ts
   - site-agents.ts
 
@@ -247,26 +246,37 @@ records:
   - relabel.ts
   - set-values.ts
 
-# Change, build, sign, commit and push in one command. Its folders choose the version, collect
-# signatures, and check the change.
+# The one list of checks that a version passes. They are pure, and `apply` reads their facts.
+checks:
+  - agents.ts
+  - check-facts.ts
+  - check-version.ts
+  - differences.ts
+  - dropped-jobs.ts
+  - findings.ts
+  - images.ts
+  - losses.ts
+  - moves/check-moves.ts
+  - moves/diff-notes.ts
+  - moves/find-moves.ts
+  - selected-sites.ts
+  - site-content.ts
+  - site-values.ts
+  - version-to-check.ts
+
+# Change, build, sign, commit and push in one command. Its folders choose the version, and collect
+# signatures.
 release:
   - cause-commits.ts
   - checks/refused-values.ts
-  - checks/loss-warnings.ts
-  - checks/room-warnings.ts
-  - checks/step-warnings.ts
   - describe-version.ts
-  - moves/review-moves.ts
   - plan-release.ts
   - revert-sources.ts
   - review-release.ts
   - run-release.ts
   - sign-corrections.ts
   - signatures/signed-before.ts
-  - site-content.ts
   - versions/choose-version.ts
-  - versions/reverted-content.ts
-  - versions/rollback-warnings.ts
 
 # Check the keys of a person, and the settings of their Git.
 doctor:

@@ -11,7 +11,7 @@ import { readBundle } from "../build/build-bundle.ts";
 import { MissingRights } from "../build/checks/missing-rights.ts";
 import { followedPaths } from "../build/content/hotfix-files.ts";
 import { requireCommittedSources } from "../build/content/unread-files.ts";
-import { combineErrors, ErrorList } from "../build/error-list.ts";
+import { ErrorList } from "../build/error-list.ts";
 import { imagesInFiles } from "../build/images/lock-file.ts";
 import type { Draft } from "../checkout/draft.ts";
 import { rolloutRule } from "../checkout/half-signed.ts";
@@ -26,7 +26,6 @@ import {
   type BuiltRelease,
   buildRelease,
   isStillSigned,
-  type ReleasePlan,
   releaseAs,
   withVersionInSource,
 } from "../release/plan-release.ts";
@@ -48,7 +47,6 @@ import { moveTitle } from "./describe-move.ts";
 import { rolloutAtBase } from "./fleet-files.ts";
 import { promoteWaiting } from "./promotion-steps.ts";
 import { listOfRelease, planPromotions, type RolloutPromotion, startsNewVersion } from "./promotions.ts";
-import { collecting, remindersAmong } from "./reminders.ts";
 import { noteBuildSettings } from "./review-notes.ts";
 import { reviewVersion } from "./review-version.ts";
 import { noRollbackText, type PastVersion, rollbackRemarks, type TrackedRollout, trackRollouts } from "./rollbacks.ts";
@@ -67,10 +65,10 @@ export async function compareBundle(fleet: Comparison, folder: SourceFolder, run
   const own = [...sources, ...rollouts.map(({ file }) => file)];
   const paths = [...own, "root", ...fleet.policyPaths];
   const warnings: string[] = [];
-  const comparison = { ...fleet, signing: collecting(signing, warnings) };
-  const noteWarnings = async (plan?: ReleasePlan): Promise<void> => {
-    const reminders = plan && signing.dryRun ? await remindersAmong(warnings, fleet, plan) : undefined;
-    for (const text of warnings.splice(0)) notice(reminders?.has(text) ? "reminder" : "warning", own, text);
+  const printNotes = (_kind: string, notes: readonly string[]): void => void warnings.push(...notes);
+  const comparison = { ...fleet, signing: { ...signing, context: { ...context, printNotes } } };
+  const noteWarnings = (): void => {
+    for (const text of warnings.splice(0)) notice("warning", own, text);
   };
   await attempt(comparison, paths, async () => {
     if (rollouts.length === 0) notice("warning", own, `${path} reaches no site, because no rollout file belongs to it`);
@@ -86,9 +84,8 @@ export async function compareBundle(fleet: Comparison, folder: SourceFolder, run
     const build = () => buildFolder(comparison, folder, sources, digests, runs);
     const release = await context.progress.during(`building ${path}`, build, { mayPrompt: true });
     if (release === null) return;
-    const { faults } = await checkContent(comparison.signing, release);
-    if (faults.length > 0) throw combineErrors(faults);
-    if (rollouts.length === 0) return;
+    const checkUnchanged = async () => warnings.push(...(await checkContent(signing, release)).warnings);
+    if (rollouts.length === 0) return void (await checkUnchanged());
     refuseStaleVersion(
       comparison,
       release,
@@ -97,6 +94,7 @@ export async function compareBundle(fleet: Comparison, folder: SourceFolder, run
     );
     await refuseUndoneRevert(release, tracked);
     const moves = await chooseVersions(comparison, release, tracked, runs);
+    if (moves.length === 0) await checkUnchanged();
     if (moves.length === 0 && touches(changed, [path]) && tracked.every(({ waiting }) => waiting.length === 0))
       notice("warning", own, `the change of ${path} makes no new version`);
     await noteOverridden(comparison, folder, release, runs);
@@ -114,13 +112,13 @@ export async function compareBundle(fleet: Comparison, folder: SourceFolder, run
     for (const move of moves.filter(({ isRollback }) => isRollback || lacking.length === 0)) {
       const news = promotions.filter((each) => each.newVersion === move.version);
       if (news.length === 0) continue;
-      const { step, plan } = await releaseStep(comparison, release, move, news, runs);
-      await noteWarnings(plan);
+      const step = await releaseStep(comparison, release, move, news, runs);
+      noteWarnings();
       if (!(await comparison.step(step))) isReady = false;
     }
     if (isReady) await promoteWaiting(comparison, release, promotions, runs);
   });
-  await noteWarnings();
+  noteWarnings();
 }
 
 /** Most folders are as their last release has left them, and need no build. */
@@ -280,7 +278,7 @@ async function releaseStep(
   { version, isRollback, obstacles }: VersionMove,
   promotions: readonly RolloutPromotion[],
   runs: RunPreview,
-): Promise<{ step: Step; plan: ReleasePlan }> {
+): Promise<Step> {
   const { signing } = comparison;
   const { name, root, draft, built } = release;
   const rollouts = promotions.map(({ rollout }) => rollout);
@@ -329,7 +327,7 @@ async function releaseStep(
       });
     },
   };
-  return { step, plan };
+  return step;
 }
 
 /**

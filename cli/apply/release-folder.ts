@@ -6,7 +6,6 @@
 import { plainText } from "../../shared/plain-text.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { ANSWER_MS } from "../agents/ask-hub.ts";
-import { combineErrors } from "../build/error-list.ts";
 import { halfSigned } from "../checkout/half-signed.ts";
 import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
@@ -88,14 +87,14 @@ async function prepare(
   const planning = () => planRelease(context, checkout, roots, request);
   const mayPrompt = await mayFetch(checkout.repository.folder, `bundles/${request.folder}`);
   const plan = await context.progress.during(`building bundles/${request.folder}`, planning, { mayPrompt });
-  const checked = await checkContent(signing, plan);
-  context.print(plan.notes, checked.notes);
-  if (checked.faults.length > 0) throw combineErrors(checked.faults);
+  context.print(plan.notes);
   const toSign = [...plan.outdated, ...(await halfSigned(checkout, plan))];
   await noteUntouchedFiles(signing, plan, toSign);
   if (plan.isPublished && !signing.dryRun) await copyPublished(signing, roots, plan, mirror);
   if (plan.isPublished && toSign.length === 0) {
-    context.print(`${plan.name}@${plan.version}: nothing is new`);
+    const checked = await checkContent(signing, plan);
+    context.printNotes("warning", checked.warnings);
+    context.print(checked.notes, `${plan.name}@${plan.version}: nothing is new`);
     if (request.images.length === 0) context.printNotes("left out", await movedTagNotes(plan.draft));
     return { plan, review: null, corrections: [] };
   }
@@ -143,7 +142,7 @@ async function reviewAsApply(
     const { isRevert } = plan;
     return await reviewVersion(
       comparison,
-      { ...version, rollouts, isRollback: isRevert, undoesChange: isRevert },
+      { ...version, rollouts, isRollback: isRevert, undoesChange: isRevert, printsNotes: true },
       runs,
     );
   } finally {

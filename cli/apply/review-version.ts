@@ -7,11 +7,11 @@ import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts
 import { refuseNewSecrets } from "../checkout/print-commit.ts";
 import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
 import type { MirrorOptions } from "../features/images/version-images.ts";
-import { differentValues } from "../features/secrets/different-values.ts";
 import type { ChangeLine } from "../inspect/field-changes.ts";
 import { describeRelease, plannedContent, stopSentence } from "../release/describe-version.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
-import { type ReleaseReview, reviewRelease } from "../release/review-release.ts";
+import type { ReleaseReview } from "../release/review-release.ts";
+import { requireChecks } from "./check-bridge.ts";
 import type { Comparison, OpenRollout, Step } from "./comparison.ts";
 import { describeMove } from "./describe-move.ts";
 import { diffAtSites } from "./describe-sites.ts";
@@ -30,6 +30,7 @@ export interface VersionToReview<Rollout extends OpenRollout> {
   /** Is true if the version undoes a change that other rollouts may still have. */
   undoesChange: boolean;
   mirror: MirrorOptions;
+  printsNotes?: true;
   /** Returns further lines about a rollout that starts now. `schedule` says when it does. */
   remarksOn?(rollout: Rollout, schedule: string): Promise<string[]>;
 }
@@ -42,14 +43,24 @@ export interface ReviewedVersion extends Pick<Step, "effects" | "paths" | "rolls
 /** Throws if the version cannot reach its sites, or would do a harm that nobody has accepted. */
 export async function reviewVersion<Rollout extends OpenRollout>(
   comparison: Comparison,
-  { plan, rollouts, toSign, isRollback, undoesChange, mirror, remarksOn }: VersionToReview<Rollout>,
+  { plan, rollouts, toSign, isRollback, undoesChange, mirror, remarksOn, printsNotes }: VersionToReview<Rollout>,
   runs: RunPreview,
 ): Promise<ReviewedVersion> {
   const { signing } = comparison;
   const { draft, before, built, history } = plan;
-  const review = await reviewRelease(signing, plan, toSign, mirror, differentValues);
-  await refuseNewSecrets(draft.folder, [...draft.edits.keys()], draft.edits);
   const paths = [...draft.paths, ...rollouts.map(({ file }) => file)];
+  const { source, isPublished, isRevert: isKnownGood, root } = plan;
+  const { acceptance } = built;
+  const folder = { path: draft.path, source, built };
+  const given = { after: plannedContent(plan), isPublished, folder, acceptance, history, before, isKnownGood };
+  const { moves } = await requireChecks(
+    comparison,
+    { ...given, mayBeSkipped: source.mayBeSkipped, rollouts, paths, printsNotes },
+    { draft, root, mirror },
+    runs,
+  );
+  const review = { moves, toSign };
+  await refuseNewSecrets(draft.folder, [...draft.edits.keys()], draft.edits);
   const shown = { before, after: plannedContent(plan), target: targetOf(plan, signing.context.now), history, paths };
   const preface: ChangeLine[] = [];
   const ofFiles: ChangeLine[] = [];

@@ -3,28 +3,23 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { RolloutList } from "../../shared/contract/api/fleet.ts";
-import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
-import { refuseHarms } from "../build/harms.ts";
 import { withVersion } from "../checkout/edit-yaml.ts";
 import { rolloutRule } from "../checkout/half-signed.ts";
 import { missingSigners } from "../checkout/own-keys.ts";
-import { namedVersions, rolloutsOf } from "../checkout/rollout-files.ts";
 import { allVersions, type BundleHistory, readHistory, readNewestManifests } from "../git/bundle-history.ts";
 import { gitText } from "../git/run-git.ts";
 import { weighted } from "../inspect/field-changes.ts";
 import { findVersion } from "../inspect/versions.ts";
-import { checkLosses } from "../release/checks/loss-warnings.ts";
-import { checkSteps } from "../release/checks/step-warnings.ts";
 import { describeVersion, stopSentence } from "../release/describe-version.ts";
 import { bundleRule } from "../release/review-release.ts";
-import { rollbackWarnings } from "../release/versions/rollback-warnings.ts";
 import { readSignedDocument, writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
 import { draftAuthorization, writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
+import { requireChecks } from "./check-bridge.ts";
 import {
   attempt,
   type Comparison,
@@ -208,21 +203,16 @@ export async function versionStep(
       fix: "name a newer version",
     });
   const isRollback = isHigherVersion(from ?? "", spec.version);
-  await warnOfReverted(comparison, rollout, from);
-  for (const warning of isRollback ? rollbackWarnings(versions, from ?? "", spec.version) : [])
-    comparison.notice("warning", [file], warning);
-  const isSameTask = from === spec.version && equalJson(atBase?.sites, spec.sites);
   const sources = comparison.folders.map(({ source }) => source).filter(({ name: bundle }) => bundle === spec.bundle);
-  const upgrade = { before, after, rollouts: [rollout], mayBeSkipped: sources.some((each) => each.mayBeSkipped) };
-  const steps = isRollback ? null : await checkSteps(signing.context, signing.checkout.repository, upgrade);
-  for (const warning of steps?.warnings ?? []) comparison.notice(isSameTask ? "reminder" : "warning", [file], warning);
-  const isPromotion = !isRollback && atBase !== null && from !== spec.version;
   const acceptance = { file, names: sources.flatMap((each) => each.acceptance.names) };
-  if (isPromotion && before !== null) {
-    const losses = await checkLosses(signing.checkout.repository, before, after);
-    for (const warning of losses.warnings) comparison.notice("warning", [file], warning);
-    refuseHarms([...(steps?.harms ?? []), ...losses.harms], acceptance);
-  }
+  const mayBeSkipped = sources.some((each) => each.mayBeSkipped);
+  const given = { after, isPublished: true, folder: null, acceptance, mayBeSkipped, history, rollouts: [rollout] };
+  await requireChecks(
+    comparison,
+    { ...given, before: atBase === null ? after : before, isKnownGood: isRollback, paths: [file] },
+    { draft: null, root: comparison.roots.newest.document, mirror: {} },
+    runs,
+  );
   const move = {
     before,
     after,
@@ -255,26 +245,6 @@ export async function versionStep(
     stops: isRollback || atBase === null ? undefined : stopSentence(before, after, [atBase.values, spec.values]),
     paths: [file],
   };
-}
-
-/** A promotion may name a version that this rollout or another one has taken back. */
-async function warnOfReverted(
-  { signing, hub, notice }: Comparison,
-  { file, spec }: OpenRollout,
-  from?: string,
-): Promise<void> {
-  const { bundle, version } = spec;
-  for (const other of await rolloutsOf(signing.checkout, bundle)) {
-    const named = from === version ? [] : await namedVersions(signing.checkout.repository.folder, other.file);
-    const wasReverted = named.some(
-      (each, index) => each.version === version && isHigherVersion(version, named[index - 1]?.version ?? ""),
-    );
-    if (
-      wasReverted ||
-      hub?.rollouts.some((each) => each.name === other.name && each.version === version && each.isStopped)
-    )
-      notice("warning", [file], `${file} names ${version}, which was reverted in the rollout ${other.name}`);
-  }
 }
 
 /** Returns null unless the root has the role `move`, and the file lacks its signatures. */

@@ -1,8 +1,8 @@
 /** Few Git hosts say in a revert which commit it undoes, so this file compares content. */
 
 import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { changedFields } from "../../shared/promotion/stopped-changes.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
-import { changedFields } from "../release/versions/reverted-content.ts";
 
 /** These keys of a manifest follow from its objects, or from its place in the history. */
 const DERIVED = new Set(["version", "seq", "prev", "createdAt", "source", "floor", "from", "files", "images"]);

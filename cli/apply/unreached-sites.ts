@@ -5,6 +5,7 @@ import { jsonPointer } from "../../shared/contract/documents/validate.ts";
 import { isJsonObject, type JsonObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { objectsByName } from "../../shared/mirror/compare-versions.ts";
+import { changedFields } from "../../shared/promotion/stopped-changes.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { readYamlDocuments } from "../../shared/yaml/yaml-documents.ts";
 import { isHotfix, SHARED_FILES } from "../build/content/hotfix-files.ts";
@@ -16,7 +17,6 @@ import { type BundleVersion, changesField, diffObjects } from "../inspect/diff-b
 import { fieldChanges } from "../inspect/field-changes.ts";
 import { findVersion } from "../inspect/versions.ts";
 import type { BuiltRelease } from "../release/plan-release.ts";
-import { changedFields } from "../release/versions/reverted-content.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { publishedVersion } from "./choose-versions.ts";
 import { type Comparison, type OpenRollout, type SourceFolder, someOf, touches } from "./comparison.ts";

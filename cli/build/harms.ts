@@ -8,7 +8,6 @@ import { stringifySorted } from "../../shared/contract/documents/canonical-json.
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type Json, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
-import type { CliContext } from "../context.ts";
 import { combineErrors } from "./error-list.ts";
 
 /** The manual has a row for each kind. */
@@ -78,30 +77,21 @@ export function unaccepted(harms: readonly Harm[], { names }: Acceptance): Harm[
   return [...byName].flatMap(([name, same]) => (names.includes(name) ? [] : same.slice(0, 1)));
 }
 
-/** Throws `policy` for each harm that nobody has accepted. */
-export function refuseHarms(harms: readonly Harm[], acceptance: Acceptance): void {
-  const errors = unaccepted(harms, acceptance).map((harm) => {
-    const option = `\`--accept ${nameOfHarm(harm)}\``;
-    const overrule =
-      acceptance.file === undefined
-        ? `If you accept this, add ${option}`
-        : `If you accept this, release with ${option}, or add that name to \`accept\` in bundle.yaml`;
-    return new AppError("policy", harm.message, {
-      where: harm.where ?? acceptance.file,
-      fix: `${harm.fix}. ${overrule}`,
-    });
+/** Returns the error `policy`, which says how to avoid the harm and how to accept it. */
+export function refusalOf(harm: Harm, acceptance: Acceptance): AppError {
+  const option = `\`--accept ${nameOfHarm(harm)}\``;
+  const overrule =
+    acceptance.file === undefined
+      ? `If you accept this, add ${option}`
+      : `If you accept this, release with ${option}, or add that name to \`accept\` in bundle.yaml`;
+  return new AppError("policy", harm.message, {
+    where: harm.where ?? acceptance.file,
+    fix: `${harm.fix}. ${overrule}`,
   });
-  if (errors.length > 0) throw combineErrors(errors);
 }
 
-/** No refusal may stop a revert, so its harms are only warnings. */
-export function warnOfHarms(
-  { printNotes }: Pick<CliContext, "printNotes">,
-  harms: readonly Harm[],
-  acceptance: Acceptance,
-): void {
-  printNotes(
-    "warning",
-    unaccepted(harms, acceptance).map(({ where, message }) => (where === undefined ? message : `${where}: ${message}`)),
-  );
+/** Throws `policy` for each harm that nobody has accepted. */
+export function refuseHarms(harms: readonly Harm[], acceptance: Acceptance): void {
+  const errors = unaccepted(harms, acceptance).map((harm) => refusalOf(harm, acceptance));
+  if (errors.length > 0) throw combineErrors(errors);
 }

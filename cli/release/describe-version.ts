@@ -6,14 +6,14 @@ import { replicasOfWorkloads, runsPods } from "../../shared/kubernetes/runs-pods
 import { ownValue } from "../../shared/own-value.ts";
 import { SHARED_FILES } from "../build/content/hotfix-files.ts";
 import { commitChanges } from "../build/content/locked-git.ts";
+import { diffNotes } from "../checks/moves/diff-notes.ts";
+import type { Move } from "../checks/moves/find-moves.ts";
 import { allVersions, type BundleHistory } from "../git/bundle-history.ts";
 import { type BundleVersion, type Differ, diffBundles, removalEffect } from "../inspect/diff-bundles.ts";
 import { type ChangeLine, weighted } from "../inspect/field-changes.ts";
-import { diffNotes } from "./moves/diff-notes.ts";
-import type { MoveReview } from "./moves/review-moves.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 
-export function describeRelease(plan: ReleasePlan, { moves }: MoveReview, diff?: Differ): ChangeLine[] {
+export function describeRelease(plan: ReleasePlan, { moves }: { moves: readonly Move[] }, diff?: Differ): ChangeLine[] {
   return describeVersion(plan.before, plannedContent(plan), plan.history, diff, moves);
 }
 
@@ -28,7 +28,7 @@ export function describeVersion(
   after: BundleVersion,
   history: BundleHistory,
   diff: Differ = diffBundles,
-  moves: MoveReview["moves"] = [],
+  moves: readonly Move[] = [],
 ): ChangeLine[] {
   const { epoch, source, remove } = after.manifest;
   const sharedCommit = source.inputs[SHARED_FILES]?.slice(0, 9);

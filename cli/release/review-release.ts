@@ -2,12 +2,8 @@
 
 import { BUNDLE_NAMESPACE } from "../../shared/contract/documents/bundle-manifest.ts";
 import { delegationFor, type RootDocument } from "../../shared/contract/documents/root.ts";
-import { matchesAnyPattern } from "../../shared/contract/documents/schema-types.ts";
-import { AppError } from "../../shared/errors.ts";
 import { shellLine } from "../../shared/shell-line.ts";
-import { isInScope } from "../../shared/verify/bundle.ts";
-import { lineEndingWarnings } from "../build/checks/work-tree.ts";
-import { refuseHarms, warnOfHarms } from "../build/harms.ts";
+import { combineErrors } from "../build/error-list.ts";
 import { requireDelegation } from "../build/history-position.ts";
 import { pathsToCommit } from "../checkout/draft.ts";
 import { editYaml, withVersion } from "../checkout/edit-yaml.ts";
@@ -17,84 +13,30 @@ import type { SigningRule } from "../checkout/own-keys.ts";
 import { printCommit } from "../checkout/print-commit.ts";
 import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
+import type { Move } from "../checks/moves/find-moves.ts";
 import { verifyImageSignatures } from "../features/images/verify-signatures.ts";
-import type { MirrorOptions } from "../features/images/version-images.ts";
 import { judgeByPolicies } from "../features/policies/enforce-policies.ts";
 import { type ChangeLine, foldLongValues } from "../inspect/field-changes.ts";
 import type { RootChain } from "../sign/root-chain.ts";
-import { readSiteRecords } from "../sign/write-site-records.ts";
-import { checkImages } from "./checks/check-images.ts";
-import { oldTakeovers } from "./checks/old-takeovers.ts";
-import { lackingValueWarnings, requireValuesFit } from "./checks/refused-values.ts";
-import { checkEffects } from "./checks/release-warnings.ts";
 import { firstRolloutYaml } from "./first-files.ts";
-import { type CompareValues, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 import { compareWithWaiting } from "./signatures/next-signer.ts";
-import { revertedContent } from "./versions/reverted-content.ts";
 
-export interface ReleaseReview extends MoveReview {
+export interface ReleaseReview {
+  moves: readonly Move[];
   /** These rollout files get the version, or a further signature. */
   toSign: readonly RolloutOfBundle[];
 }
 
-/** Returns the violations of the fleet's policies. Throws if an image lacks its signature. */
+/** Checks a folder that makes no new version. Throws if a policy or cosign refuses its content. */
 export async function checkContent(
   { context, checkout }: SigningContext,
   { built, draft }: Pick<ReleasePlan, "built" | "draft">,
-): Promise<{ notes: string[]; faults: AppError[] }> {
-  const { notes, faults } = await judgeByPolicies(context, checkout.repository, built);
-  if (faults.length === 0) notes.push(...(await verifyImageSignatures(context, draft, built.manifest)));
-  return { notes, faults };
-}
-
-/**
- * Warns of what the release would do at the sites. Throws if the version cannot reach them, or
- * would do a harm that nobody has accepted.
- */
-export async function reviewRelease(
-  signing: SigningContext,
-  plan: ReleasePlan,
-  toSign: readonly RolloutOfBundle[],
-  mirror: MirrorOptions,
-  compareValues?: CompareValues,
-): Promise<ReleaseReview> {
-  const { context } = signing;
-  await requireSites(signing, plan);
-  await requireValuesFit(plan);
-  context.printNotes("warning", await lackingValueWarnings(plan));
-  const ofEffects = await checkEffects(signing, plan);
-  const ofTakeovers = await oldTakeovers(signing, plan);
-  const ofReverts = await revertedContent(signing, plan);
-  const ofImages = await checkImages(signing, plan, mirror);
-  const { moves, harms: ofMoves } = await reviewMoves(signing, plan, compareValues);
-  context.printNotes("warning", plan.built.warnings);
-  context.printNotes("warning", await lineEndingWarnings(plan.draft, plan.before?.manifest.source.commit));
-  const ofBuild = plan.isPublished ? [] : plan.built.harms;
-  const harms = [ofBuild, ofEffects, ofTakeovers, ofReverts, ofImages, ofMoves].flat();
-  if (plan.isRevert) warnOfHarms(context, harms, plan.built.acceptance);
-  else refuseHarms(harms, plan.built.acceptance);
-  return { moves, toSign };
-}
-
-/**
- * Throws if the fleet has sites but no record lists the bundle of a first rollout, because the hub
- * would refuse that rollout.
- */
-async function requireSites(
-  { checkout, context }: SigningContext,
-  { name, draft, outdated, built }: ReleasePlan,
-): Promise<void> {
-  if (outdated.every(({ deployed, firstText }) => deployed !== null || firstText !== undefined)) return;
-  const records = await readSiteRecords(checkout.repository.folder);
-  const listing = records.filter((record) => matchesAnyPattern(record.bundles, name));
-  const count = listing.filter((record) => isInScope(built.manifest, record)).length;
-  if (count < listing.length)
-    context.print(`the scope includes ${count} of ${listing.length} sites: a rollout leaves out the others`);
-  if (listing.length > 0 || records.length === 0) return;
-  throw new AppError("record", `no site record lists the bundle ${name}`, {
-    fix: `run \`skerry bundle add ${shellLine(draft.path.slice("bundles/".length))}\` first; --selector chooses the sites`,
-  });
+): Promise<{ notes: string[]; warnings: string[] }> {
+  const { notes, warnings, faults } = await judgeByPolicies(context, checkout.repository, built);
+  if (faults.length > 0) throw combineErrors(faults);
+  const ofCosign = await verifyImageSignatures(context, draft, built.manifest);
+  return { notes: [...notes, ...ofCosign.notes], warnings: [...warnings, ...ofCosign.warnings] };
 }
 
 /** `changes` and `effects` are the lines that `skerry plan` would show. */

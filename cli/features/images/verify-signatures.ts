@@ -37,18 +37,19 @@ interface Check {
 
 /**
  * Does nothing for a bundle without `cosign`. Throws the errors of all images at once, with the
- * code `signature`, or `unreachable` if cosign could not decide. Returns a line for each image.
+ * code `signature`, or `unreachable` if cosign could not decide. Returns a note for each image
+ * that it has verified, and a warning for each other one.
  */
 export async function verifyImageSignatures(
   context: CliContext,
   bundle: BundleFolder,
   { images }: Pick<BundleManifest, "images">,
-): Promise<string[]> {
+): Promise<{ notes: string[]; warnings: string[] }> {
   const file = `${bundle.path}/bundle.yaml`;
   const text = (await readCommittedText(bundle, file)) ?? "";
-  if (!/\bcosign\b/.test(text)) return [];
+  if (!/\bcosign\b/.test(text)) return { notes: [], warnings: [] };
   const { cosign: rules, where } = readBundleSource(text, file);
-  if (rules.length === 0 || images.length === 0) return [];
+  if (rules.length === 0 || images.length === 0) return { notes: [], warnings: [] };
   const program = await findTool(["cosign"], context.env["PATH"] ?? "");
   if (program === null) {
     throw new AppError("config", "the bundle requires signed images, and cosign is not on the PATH", {
@@ -74,11 +75,10 @@ export async function verifyImageSignatures(
   const faults = errors.sorted();
   if (faults.length > 0) throw combineErrors(faults);
   const others = images.filter(({ ref }) => ruleFor(rules, ref) === undefined);
-  context.printNotes(
-    "warning",
-    others.map(({ ref }) => `${where("/cosign")}: no rule is for ${ref}, so its signature is not checked`),
-  );
-  return checks.map(({ image, rule }) => `verified ${image.ref}@${image.digest}: signed by ${signerOf(rule)}`);
+  return {
+    notes: checks.map(({ image, rule }) => `verified ${image.ref}@${image.digest}: signed by ${signerOf(rule)}`),
+    warnings: others.map(({ ref }) => `${where("/cosign")}: no rule is for ${ref}, so its signature is not checked`),
+  };
 }
 
 /**
@@ -92,7 +92,10 @@ export async function verifyImagesOfVersion(
   const { path } = manifest.source;
   const source = { folder, path, treeish: manifest.source.commit };
   const hasSource = (await readCommittedText(source, `${path}/bundle.yaml`)) !== null;
-  context.print(await verifyImageSignatures(context, hasSource ? source : { ...source, treeish: commit }, manifest));
+  const bundle = hasSource ? source : { ...source, treeish: commit };
+  const { notes, warnings } = await verifyImageSignatures(context, bundle, manifest);
+  context.printNotes("warning", warnings);
+  context.print(notes);
 }
 
 async function checksOf(

@@ -30,21 +30,23 @@ export async function enforcePolicies(
   version: Version,
   from: PolicySource = "commit",
 ): Promise<void> {
-  const { notes, faults } = await judgeByPolicies(context, repository, version, from);
+  const { notes, unused, warnings, faults } = await judgeByPolicies(context, repository, version, from);
+  context.printNotes("unused", unused);
+  context.printNotes("warning", warnings);
   context.print(notes);
   if (faults.length > 0) throw combineErrors(faults);
 }
 
-/** `notes` say what the policies have checked. */
+/** `notes` say what the policies have checked, and `unused` which of their files have no effect. */
 export async function judgeByPolicies(
   context: CliContext,
   repository: Repository,
   version: Version,
   from: PolicySource = "commit",
-): Promise<{ notes: string[]; faults: AppError[] }> {
+): Promise<{ notes: string[]; unused: string[]; warnings: string[]; faults: AppError[] }> {
   const settings = version.manifest.remove === true ? null : await readPolicySettings(repository, from);
   const files = settings && (await readPolicyFiles(repository, settings, from));
-  if (settings === null || files === null) return { notes: [], faults: [] };
+  if (settings === null || files === null) return { notes: [], unused: [], warnings: [], faults: [] };
   const [readErrors, runErrors] = [new ErrorList(), new ErrorList()];
   readErrors.add(files.faults);
   const { policies, samples, ...notes } = await sortPolicies(settings.folder, files, readErrors);
@@ -82,12 +84,12 @@ export async function judgeByPolicies(
     }));
   const checked = `${found.tools.join(" and ")} checked ${objects.length} distinct object${objects.length === 1 ? "" : "s"}`;
   const report = policyReport(version, mergeFindings(notes, { warnings, gaps }, found, ofTags), settings, checked);
-  context.printNotes("unused", report.unused);
-  context.printNotes("warning", report.warnings);
   const faults = new ErrorList();
   faults.add([...fatal, ...report.faults]);
   return {
     notes: [...report.counts, ...(faults.sorted().length > 0 ? [] : [report.verdict])],
+    unused: report.unused,
+    warnings: report.warnings,
     faults: faults.sorted(),
   };
 }

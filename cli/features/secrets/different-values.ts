@@ -4,7 +4,8 @@ import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { Harm } from "../../build/harms.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
-import type { SharedVariables } from "../../release/moves/review-moves.ts";
+import type { Findings } from "../../checks/findings.ts";
+import type { SharedVariables } from "../../checks/moves/check-moves.ts";
 import { readRootChain } from "../../sign/root-chain.ts";
 import { type OpenEntry, valueAt } from "./entry-content.ts";
 import { readValuesFile } from "./read-values-file.ts";
@@ -18,8 +19,7 @@ import { isOf, NAMED_SITES, selects } from "./values-file.ts";
 export async function differentValues(
   { context, checkout }: SigningContext,
   { giver, receiver, names, records }: SharedVariables,
-): Promise<Harm[]> {
-  if (names.length === 0) return [];
+): Promise<Findings> {
   const { folder } = checkout.repository;
   let opened: OpenEntry[] = [];
   try {
@@ -32,10 +32,9 @@ export async function differentValues(
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     const what = `${names.join(", ")} in ${giver} and ${receiver}`;
-    context.printNotes("warning", [`cannot compare the values of ${what}: ${error.message}`]);
-    return [];
+    return { warnings: [`cannot compare the values of ${what}: ${error.message}`] };
   }
-  return names.flatMap((name): Harm[] => {
+  const harms = names.flatMap((name): Harm[] => {
     const [old = [], next = []] = [giver, receiver].map((bundle) =>
       opened.filter(({ entry }) => isOf(entry, { bundle, name })),
     );
@@ -46,6 +45,7 @@ export async function differentValues(
     const fix = `first run \`skerry secret set ${receiver} ${name} --same-as ${giver}\``;
     return [{ kind: "unsafe-move", subject: `${giver}/${name}`, message, fix }];
   });
+  return { harms };
 }
 
 function valueOf(entries: readonly OpenEntry[], record: SiteRecord): string | undefined {

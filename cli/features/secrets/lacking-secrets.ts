@@ -1,9 +1,9 @@
 import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
 import { keysWithVariables } from "../../../shared/render/secret-variables.ts";
+import { contentWith } from "../../checks/site-content.ts";
 import { openRepository } from "../../git/repository.ts";
 import { reaches, readDeclaredVersions } from "../../inspect/declared-versions.ts";
 import { findVersion } from "../../inspect/versions.ts";
-import { contentWith } from "../../release/site-content.ts";
 import { entriesFor, isOf, type SelectedSite, type ValuesFile, type Variable } from "./values-file.ts";
 
 /**

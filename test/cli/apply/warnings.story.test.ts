@@ -54,7 +54,7 @@ test("the plan names the sites that no rollout file selects any more", async () 
 test("the plan of a promotion fails if it passes over a migration", async () => {
   const { host, ship } = await team(ONE_SIGNER.replace('"*.apps"', '"*.apps", "*.batch"'));
   const job = (name: string) => (clone: Clone) => {
-    const pod = `{ restartPolicy: Never, containers: [{ name: main, image: "db:1@sha256:${"ab".repeat(32)}" }] }`;
+    const pod = `{ restartPolicy: Never, containers: [{ name: main, image: "example.com/db:1@sha256:${"ab".repeat(32)}" }] }`;
     const text = `apiVersion: batch/v1\nkind: Job\nmetadata: { name: ${name}, namespace: shop }\nspec: { template: { spec: ${pod} } }\n`;
     clone.write("bundles/pos/manifests/job.yaml", text);
   };
@@ -66,7 +66,7 @@ test("the plan of a promotion fails if it passes over a migration", async () => 
   expect(await promotion("1.4.4")).not.toContain("never run");
   await ship((clone) => clone.edit(SOURCE, accept, ""));
   expect(await promotion("1.4.3")).not.toContain("never run");
-  expect(await promotion("1.4.4")).toMatch(/error: policy: 1.4.4 drops .*migrate-prices, a migration of 1.4.3/);
+  expect(await promotion("1.4.4")).toMatch(/error: policy: 1.4.4 drops .*migrate-prices of 1.4.3/);
 });
 
 test("the plans of a version and of its promotion fail for losses, also in another bundle", async () => {

@@ -31,11 +31,11 @@ test("a release of the agent names the sites that run a version which it cannot 
     const output = { print: () => {}, printError: (line: string) => err.push(line) };
     const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
     expect(await runSkerry(["release", "agent", "--dry-run"], environment), err.join("\n")).toBe(0);
-    return err.filter((line) => line.includes("cannot"));
+    return err.filter((line) => /cannot|agent newer/.test(line));
   };
   expect(await warnings("0.5.0", {})).toEqual([]);
   expect(await warnings("0.4.0", {})).toEqual([
-    expect.stringContaining("cannot name the sites that need an agent newer"),
+    expect.stringContaining("not checked: whether a site runs a bundle that needs an agent newer"),
   ]);
   expect(await warnings("0.4.0", { SKERRY_HUB: url })).toEqual([
     expect.stringContaining("pos 1.2.0 needs agent 0.5.0 or newer, so agent 0.4.0 cannot run these sites: new."),
@@ -68,7 +68,7 @@ test("a release names the sites whose agent is too old, or says that it cannot",
     `${start} refuse this version and keep what they run: old (0.12.0); upgrade their agents`,
   ]);
   expect(await warnings("minAgent: 0.13.0\n", {})).toEqual([
-    expect.stringMatching(/cannot name the sites.*skerry login/),
+    expect.stringMatching(/^not checked: whether a site has an agent before 0.13.0/),
   ]);
 });
 

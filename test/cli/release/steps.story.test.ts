@@ -12,7 +12,7 @@ import { ADA, addSites, ONE_SIGNER, releaseFleet } from "./release-fleet.ts";
 const PHASES = "phases: [{ name: migrate, objects: { kind: Job }, noReturn: true }]\n";
 
 function job(name: string): string {
-  const container = { name: "migrate", image: `example.com/migrate:1@sha256:${"ab".repeat(32)}` };
+  const container = { name: "migrate", image: `example.com/migrate:1@sha256:${"ab".repeat(32)}`, args: [name] };
   const spec = { template: { spec: { restartPolicy: "Never", containers: [container] } } };
   return JSON.stringify({ apiVersion: "batch/v1", kind: "Job", metadata: { name, namespace: "shop" }, spec });
 }
@@ -45,11 +45,11 @@ test("release refuses if a late site would skip a migration, and names its step 
     const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
     const code = await runSkerry(["release", "pos", "--version", "1.2.0", "--dry-run"], environment);
     expect(code, err.join("\n")).toBe(err.some((line) => line.includes("would never run it")) ? 1 : 0);
-    return err.filter((line) => line.includes("from"));
+    return err.filter((line) => line.includes("from") && !line.startsWith("not checked"));
   };
 
   expect(await warnings("")).toEqual([
-    expect.stringMatching(/1\.2\.0 drops .*migrate-to-1-1.* so s-4 would never run it .* add `from: 1\.1\.0`/),
+    expect.stringMatching(/1\.2\.0 drops .*migrate-to-1-1.* would never run it .* add `from: 1\.1\.0`/),
   ]);
   expect(await warnings("", {})).toEqual([expect.stringContaining("a site that has missed that version would never")]);
   expect(await warnings("from: 1.0.0\n", {})).toEqual([expect.stringContaining("would never run it")]);
@@ -57,7 +57,9 @@ test("release refuses if a late site would skip a migration, and names its step 
   expect(await warnings("from: 1.1.0\n")).toEqual([expect.stringContaining("s-4 will first get 1.1.0")]);
   expect(printed.join("\n")).toContain('/from: (none) -> "1.1.0"');
   await lab.reconnect("s-4");
-  expect([await warnings(""), await warnings("from: 1.1.0\n")]).toEqual([[], []]);
+  // A site that is up to date now may be late for the next version, so the question stays.
+  expect(await warnings("")).toEqual([expect.stringContaining("would never run it")]);
+  expect(await warnings("from: 1.1.0\n")).toEqual([]);
 });
 
 test("rollout plan names the sites that need a step, and those that have no way", async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { rollbackWarnings } from "../../../cli/release/versions/rollback-warnings.ts";
+import { rollbackWarnings } from "../../../cli/checks/rollback-warnings.ts";
 import { rollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
 import { revertSite } from "../../../hub/rollout/requests/site-requests.ts";
 import { revertEffect, revertWarnings } from "../../../shared/texts/verb-effect.ts";

@@ -11,9 +11,9 @@ import { listFirst } from "../../../shared/list-first.ts";
 import { configReadsOf, restartAnnotationOf } from "../../../shared/render/config-readers.ts";
 import type { Harm } from "../../build/harms.ts";
 import type { BundleVersion } from "../../inspect/diff-bundles.ts";
+import type { OtherBundle } from "../check-facts.ts";
 import { contentPairs, objectsByIdentity } from "../site-content.ts";
 import { copyIn, type Move } from "./find-moves.ts";
-import type { OtherBundle } from "./other-bundles.ts";
 
 const LISTED_OBJECTS = 5;
 

@@ -1,7 +1,7 @@
 /** These warnings concern objects with which k3s or Flux installs or configures other software. */
-import { asksService } from "../../../shared/contract/documents/health-check.ts";
-import { installsRelease, isSuspended, releaseOf, UNMANAGED } from "../../../shared/kubernetes/helm-releases.ts";
-import { keepMarkOf } from "../../../shared/kubernetes/keep-marks.ts";
+import { asksService } from "../../shared/contract/documents/health-check.ts";
+import { installsRelease, isSuspended, releaseOf, UNMANAGED } from "../../shared/kubernetes/helm-releases.ts";
+import { keepMarkOf } from "../../shared/kubernetes/keep-marks.ts";
 import {
   formatRef,
   groupKindOf,
@@ -11,13 +11,13 @@ import {
   objectAt,
   objectsAt,
   refOf,
-} from "../../../shared/kubernetes/kube-object.ts";
-import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
-import { configReadsOf } from "../../../shared/render/config-readers.ts";
-import { mayDeleteClaimsOf } from "../../../shared/render/data-protection.ts";
-import type { BundleVersion } from "../../inspect/diff-bundles.ts";
-import { type Content, contentPairs } from "../site-content.ts";
+} from "../../shared/kubernetes/kube-object.ts";
+import { movesToOf } from "../../shared/kubernetes/moves-to.ts";
+import { configReadsOf } from "../../shared/render/config-readers.ts";
+import { mayDeleteClaimsOf } from "../../shared/render/data-protection.ts";
+import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import { reinstallWarnings } from "./reinstall-warnings.ts";
+import { type Content, contentPairs } from "./site-content.ts";
 
 export function installerWarnings(before: BundleVersion | null, after: BundleVersion): string[] {
   const warnings = new Set<string>();

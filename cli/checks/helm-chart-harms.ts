@@ -1,9 +1,9 @@
 /** Some changes of a HelmChart leave a site in a state from which no rollback brings it back. */
-import { failurePolicyOf, isSuspended, releaseOf } from "../../../shared/kubernetes/helm-releases.ts";
-import { formatRef, groupKindOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { type Harm, subjectOf } from "../../build/harms.ts";
-import type { BundleVersion } from "../../inspect/diff-bundles.ts";
-import { type Content, contentPairs } from "../site-content.ts";
+import { failurePolicyOf, isSuspended, releaseOf } from "../../shared/kubernetes/helm-releases.ts";
+import { formatRef, groupKindOf, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { type Harm, subjectOf } from "../build/harms.ts";
+import type { BundleVersion } from "../inspect/diff-bundles.ts";
+import { type Content, contentPairs } from "./site-content.ts";
 
 export function helmChartHarms(before: BundleVersion | null, after: BundleVersion): Harm[] {
   return contentPairs(before ?? after, after).flatMap(([old, next]) =>

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { helmChartHarms } from "../../../cli/release/checks/helm-chart-harms.ts";
-import { installerWarnings } from "../../../cli/release/checks/installer-warnings.ts";
+import { helmChartHarms } from "../../../cli/checks/helm-chart-harms.ts";
+import { installerWarnings } from "../../../cli/checks/installer-warnings.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment } from "../../agent/reconcile/lab-site.ts";
 import { helmChart } from "../../agent/reconcile/next-to-k3s.ts";

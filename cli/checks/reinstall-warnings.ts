@@ -1,9 +1,9 @@
 /** Flux sometimes uninstalls a Helm release with its data in order to install it again. */
-import { releaseOf } from "../../../shared/kubernetes/helm-releases.ts";
-import { formatRef, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { mayDeleteClaimsOf } from "../../../shared/render/data-protection.ts";
-import { reinstallingChange } from "../../../shared/render/flux-reinstalls.ts";
-import type { BundleVersion } from "../../inspect/diff-bundles.ts";
+import { releaseOf } from "../../shared/kubernetes/helm-releases.ts";
+import { formatRef, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { mayDeleteClaimsOf } from "../../shared/render/data-protection.ts";
+import { reinstallingChange } from "../../shared/render/flux-reinstalls.ts";
+import type { BundleVersion } from "../inspect/diff-bundles.ts";
 
 /** `object` is new or has changed in this version, and `former` is what it was before. */
 export function reinstallWarnings(

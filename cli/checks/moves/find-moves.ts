@@ -3,8 +3,8 @@ import { identityOf, isJob, type KubeObject, refOf } from "../../../shared/kuber
 import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
 import { mayDelete } from "../../../shared/render/data-protection.ts";
 import type { BundleVersion } from "../../inspect/diff-bundles.ts";
+import type { OtherBundle } from "../check-facts.ts";
 import { objectsByIdentity } from "../site-content.ts";
-import type { OtherBundle } from "./other-bundles.ts";
 
 /** What a release means for an object that another bundle has, or is meant to get. */
 export interface Move {

@@ -1,14 +1,14 @@
-import { formatRef, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { formatRef, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import {
   ALL_KEYS,
   type ConfigRead,
   configReadsOf,
   isRestartable,
   restartAnnotationOf,
-} from "../../../shared/render/config-readers.ts";
-import { type Harm, subjectOf } from "../../build/harms.ts";
-import type { BundleVersion } from "../../inspect/diff-bundles.ts";
-import { type Content, contentPairs } from "../site-content.ts";
+} from "../../shared/render/config-readers.ts";
+import { type Harm, subjectOf } from "../build/harms.ts";
+import type { BundleVersion } from "../inspect/diff-bundles.ts";
+import { type Content, contentPairs } from "./site-content.ts";
 
 /** These kinds create new Pods at each run, and so see new configuration. */
 const RUN_AGAIN: ReadonlySet<string> = new Set(["Job", "CronJob"]);

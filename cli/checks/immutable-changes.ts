@@ -7,10 +7,10 @@ import {
   objectAt,
   objectsAt,
   refOf,
-} from "../../../shared/kubernetes/kube-object.ts";
-import { mayRecreate } from "../../../shared/render/recreate.ts";
-import type { BundleVersion } from "../../inspect/diff-bundles.ts";
-import { objectChanges } from "../site-content.ts";
+} from "../../shared/kubernetes/kube-object.ts";
+import { mayRecreate } from "../../shared/render/recreate.ts";
+import type { BundleVersion } from "../inspect/diff-bundles.ts";
+import { objectChanges } from "./site-content.ts";
 
 const WITH_SELECTOR: ReadonlySet<string> = new Set([
   "Deployment.apps",
@@ -25,18 +25,9 @@ interface ImmutableChange {
   isRecreated: boolean;
 }
 
-/**
- * Warns about changes of workloads that Kubernetes refuses, and says what works instead. `earlier`
- * is the version that `before` replaced. If Kubernetes refused that update, sites still run
- * `earlier`.
- */
-export function immutableChanges(
-  before: BundleVersion,
-  after: BundleVersion,
-  earlier: BundleVersion | null = null,
-): string[] {
-  const wasRefused = earlier !== null && findChanges(earlier, before).some(({ isRecreated }) => !isRecreated);
-  return [...new Set(findChanges(wasRefused ? earlier : before, after).flatMap((change) => warningOf(change) ?? []))];
+/** Warns about changes of workloads that Kubernetes refuses, and says what works instead. */
+export function immutableChanges(before: BundleVersion, after: BundleVersion): string[] {
+  return [...new Set(findChanges(before, after).flatMap((change) => warningOf(change) ?? []))];
 }
 
 function findChanges(before: BundleVersion, after: BundleVersion): ImmutableChange[] {

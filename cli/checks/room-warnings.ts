@@ -1,8 +1,8 @@
-import { type JsonObject, type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
-import { needsSpareRoom, nodeResourcesOf, roomFix } from "../../../shared/kubernetes/pod-room.ts";
-import { configReadsOf, restartAnnotationOf } from "../../../shared/render/config-readers.ts";
-import type { BundleVersion } from "../../inspect/diff-bundles.ts";
-import { type Content, contentPairs } from "../site-content.ts";
+import { type JsonObject, type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import { needsSpareRoom, nodeResourcesOf, roomFix } from "../../shared/kubernetes/pod-room.ts";
+import { configReadsOf, restartAnnotationOf } from "../../shared/render/config-readers.ts";
+import type { BundleVersion } from "../inspect/diff-bundles.ts";
+import { type Content, contentPairs } from "./site-content.ts";
 import { dataOf } from "./unseen-changes.ts";
 
 /** Warns of a rolling update whose new Pod needs a port or device that the old Pod still has. */

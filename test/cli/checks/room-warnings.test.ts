@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { roomWarnings } from "../../../cli/release/checks/room-warnings.ts";
+import { roomWarnings } from "../../../cli/checks/room-warnings.ts";
 import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment } from "../../agent/reconcile/lab-site.ts";
 import { map } from "../../agent/reconcile/order.ts";

@@ -2,9 +2,7 @@ import type { SiteView } from "../../../shared/contract/api/fleet.ts";
 import { identityOf, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { Harm } from "../../build/harms.ts";
-import { readHistory } from "../../git/bundle-history.ts";
-import type { Repository } from "../../git/repository.ts";
-import { findVersion } from "../../inspect/versions.ts";
+import type { OtherBundle } from "../check-facts.ts";
 import { objectsByIdentity } from "../site-content.ts";
 import { type MoveGroup, nameObjects, unsafeMove } from "./move-warnings.ts";
 
@@ -18,32 +16,25 @@ export interface NeededCopies {
 }
 
 /** Finds the sites that would lose the objects if the bundle `giver` dropped its copies. */
-export async function findNeededCopies(
-  repository: Repository,
+export function findNeededCopies(
   giver: string,
   { other, objects }: MoveGroup,
+  running: OtherBundle["running"],
   sites: readonly SiteView[],
-): Promise<NeededCopies> {
-  const { versions } = await readHistory(repository, other);
+): NeededCopies {
   const known = new Map<string, boolean>();
-  const hasAll = async (digest: string): Promise<boolean> => {
-    if (!known.has(digest)) {
-      const version = versions.find((each) => each.digest.startsWith(digest))?.manifest.version;
-      const all = objectsByIdentity(version === undefined ? null : await findVersion(repository, other, version));
-      known.set(
-        digest,
-        objects.every((object) => all.has(identityOf(refOf(object)))),
-      );
-    }
-    return known.get(digest) === true;
-  };
+  const hasAll = (digest: string): boolean =>
+    known.getOrInsertComputed(digest, () => {
+      const all = objectsByIdentity(running.get(digest) ?? null);
+      return objects.every((object) => all.has(identityOf(refOf(object))));
+    });
   const needed: NeededCopies = { now: [], afterRevert: [] };
   for (const { id, bundles } of sites) {
     if (!bundles.some(({ bundle, digest }) => bundle === giver && digest !== null)) continue;
     const { digest = null, state, previous } = bundles.find(({ bundle }) => bundle === other) ?? {};
     const isSettled = state === "committed" || state === "reverted";
-    if (digest === null || !isSettled || !(await hasAll(digest))) needed.now.push(id);
-    else if (previous !== undefined && !(await hasAll(previous))) needed.afterRevert.push(id);
+    if (digest === null || !isSettled || !hasAll(digest)) needed.now.push(id);
+    else if (previous !== undefined && !hasAll(previous)) needed.afterRevert.push(id);
   }
   return needed;
 }

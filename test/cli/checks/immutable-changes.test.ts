@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { immutableChanges } from "../../../cli/release/checks/immutable-changes.ts";
+import { immutableChanges } from "../../../cli/checks/immutable-changes.ts";
 import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment } from "../../agent/reconcile/lab-site.ts";
@@ -34,12 +34,4 @@ it("warns of a new claim template, and says that `recreate` does not enlarge a c
 it("does not warn of changes that Kubernetes accepts", () => {
   const next = set("1Gi", { replicas: 3, podManagementPolicy: "OrderedReady" });
   expect(immutableChanges(version(set("1Gi")), version(next))).toEqual([]);
-});
-
-it("compares with the version that sites still run after a refused update", () => {
-  const [running, refused] = [version(set("1Gi")), version(set("2Gi"))];
-  expect(immutableChanges(refused, running, running)).toEqual([]);
-  expect(immutableChanges(refused, version(set("2Gi"), { recreate: [{ kind: "StatefulSet" }] }), running)).toEqual([
-    expect.stringContaining("its existing claims keep their current size"),
-  ]);
 });

@@ -1,7 +1,7 @@
-import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
-import { isHigherVersion } from "../../../shared/semver.ts";
-import { recreateWarning } from "../../../shared/texts/verb-effect.ts";
-import { mayFailToRollBack } from "../../../shared/waves/undo-recreate.ts";
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
+import { isHigherVersion } from "../../shared/semver.ts";
+import { recreateWarning } from "../../shared/texts/verb-effect.ts";
+import { mayFailToRollBack } from "../../shared/waves/undo-recreate.ts";
 
 /** Warns if sites may be unable to follow a revert in Git between these versions. */
 export function rollbackWarnings(
