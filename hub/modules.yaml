@@ -117,6 +117,7 @@ rollout:
   - status/run-status.ts
   - status/sentences.ts
   - status/site-texts.ts
+  - status/site-waits.ts
   - status/standing.ts
   - status/wait-reasons.ts
   - step.ts

@@ -1,7 +1,7 @@
 import type { SiteSample } from "../../shared/contract/api/run-status.ts";
 import type { SiteOutcome } from "../../shared/contract/documents/rollout.ts";
 import type { Completion, Rollback, RunOutlook, SiteSummary } from "../rollout/model/outlook.ts";
-import { allOf, sampleOf } from "../rollout/model/reason.ts";
+import { allOf, sampleOf, withWaits } from "../rollout/model/reason.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { NEVER_COUNTED, type SiteProgress, UNAVAILABLE } from "../rollout/model/site-progress.ts";
 import type { OwnSites, OwnView } from "../rollout/status/reason-row.ts";
@@ -94,7 +94,7 @@ function countSites(run: Run, wave: string | null, excused: readonly string[] = 
     where,
     of,
     among: ({ first }) => allOf(first.filter(({ site }) => run.sites.has(site))),
-    absent: { offline: of("offline"), held: of("held"), deferred: of("deferred") },
+    absent: { offline: of("offline"), held: of("held"), deferred: withWaits(of("deferred"), run.sites) },
     counted: where(({ outcome }) => !NEVER_COUNTED.has(outcome) && !UNAVAILABLE.includes(outcome)).count,
   };
 }

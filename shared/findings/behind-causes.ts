@@ -1,12 +1,10 @@
 /** Each reason why a site is behind is a cause of its own, because each has its own next step. */
-import { BEHIND_TEXT, STOPPED_REMOVAL } from "../texts/behind-reasons.ts";
+import { BEHIND_TEXT, type BehindReason, STOPPED_REMOVAL } from "../texts/behind-reasons.ts";
 import { atTime, type ReaderNow } from "../texts/time-text.ts";
 import type { Found, SiteGroup, SiteRow } from "./cause.ts";
 
-type Reason = keyof typeof BEHIND_TEXT;
-
 export type Lag = {
-  reason: Reason;
+  reason: BehindReason;
   /** This is the version that the site runs, or null if it lacks the bundle. */
   runs: string | null;
   /** This is the version that it should run instead. It equals `runs` if only values differ. */
@@ -43,7 +41,7 @@ function difference({ bundle, facts: { runs, wanted, removes } }: Found<Lag>): s
 }
 
 /** A newer hub may give a reason that this program does not know. */
-function textOf({ facts: { reason, removes } }: Found<Lag>): (typeof BEHIND_TEXT)[Reason] {
+function textOf({ facts: { reason, removes } }: Found<Lag>): (typeof BEHIND_TEXT)[BehindReason] {
   if (removes && reason === "no-stable") return STOPPED_REMOVAL;
   return BEHIND_TEXT[reason] ?? { cause: () => `of the reason "${reason}"` };
 }
@@ -52,7 +50,7 @@ function factsOf({ site = "", rollout = "", bundle = "", facts }: Found<Lag>, no
   return { ...facts, site, rollout, bundle, opensAt: facts.opensAt && atTime(facts.opensAt, now) };
 }
 
-function rowOf(reason: Reason): SiteRow<Lag> {
+function rowOf(reason: BehindReason): SiteRow<Lag> {
   return {
     severity: BEHIND_TEXT[reason].next === undefined ? "notice" : "warning",
     label: reason === "ahead" ? "newer than its rollout" : "behind",
@@ -67,5 +65,5 @@ function rowOf(reason: Reason): SiteRow<Lag> {
 }
 
 export const BEHIND_CAUSES = Object.fromEntries(
-  (Object.keys(BEHIND_TEXT) as Reason[]).map((reason) => [`behind-${reason}`, rowOf(reason)]),
-) as Readonly<Record<`behind-${Reason}`, SiteRow<Lag>>>;
+  (Object.keys(BEHIND_TEXT) as BehindReason[]).map((reason) => [`behind-${reason}`, rowOf(reason)]),
+) as Readonly<Record<`behind-${BehindReason}`, SiteRow<Lag>>>;

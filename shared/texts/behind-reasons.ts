@@ -66,6 +66,10 @@ const TEXTS = {
     cause: ({ opensAt }) => `it waits for its window, which ${opensAt === null ? "never opens" : `opens ${opensAt}`}`,
   },
   owner: { cause: () => "the site's owner decides when it starts" },
+  takeover: {
+    cause: () => "the version would replace its own values, which needs an approval",
+    next: ({ rollout, site }) => `To agree, run ${command(`rollout approve ${rollout} --site ${site}`)}.`,
+  },
   drive: { cause: () => "it waits for the next USB drive" },
   deferred: { cause: () => "its update has to wait" },
   pace: { cause: () => "it waits for its turn" },
@@ -106,7 +110,9 @@ const TEXTS = {
   },
 } satisfies Record<string, BehindText>;
 
-export const BEHIND_TEXT: Readonly<Record<keyof typeof TEXTS, BehindText>> = TEXTS;
+export type BehindReason = keyof typeof TEXTS;
+
+export const BEHIND_TEXT: Readonly<Record<BehindReason, BehindText>> = TEXTS;
 
 /** A removal from some sites keeps other rollouts away from them, even after its revert. */
 export const STOPPED_REMOVAL: BehindText = {

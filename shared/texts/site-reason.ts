@@ -1,5 +1,6 @@
 import type { BundleView, SiteView } from "../contract/api/fleet.ts";
 import { type SiteOutcome } from "../contract/documents/rollout.ts";
+import { describeBlocked } from "../contract/messages/blocked.ts";
 import { isHealthy } from "../contract/messages/report.ts";
 import { describeSuspensions, suspensionsOf } from "../contract/messages/suspension.ts";
 import { codeText } from "./code-text.ts";
@@ -11,53 +12,59 @@ import { hasWantedFailed, targetName } from "./labels.ts";
  * `waits for wave rest of pos-3 ...`.
  */
 
-interface RunFacts {
+export interface SiteInRun {
   bundle: BundleView;
   site: SiteView;
-  /** This is the version that the run rolls out. */
+  /** Names what the run rolls out, which is a version or a site record. */
   version: string;
+  /** Names the version of the run, even if the run only brings site records. */
+  target: string;
   run: string;
+  rollout: string;
   wave: string;
   isOpen: boolean;
   /** Says what the run is waiting for. */
   status: string;
   /** Says why the site does not run the version. */
   cause: string | null;
+  /** This is the explanation that the run keeps for the site, if there is one. */
+  why: string | undefined;
   /** Is false if the site has timed out before it applied the version. */
   hasStarted: boolean;
-  /** Is true if the cause is a delay or a requirement that the bundle's owners have signed. */
-  isSigned: boolean;
-  /** Is true if the site runs the version, but nothing there has tested it. */
-  isUntested: boolean;
+  /** Is true if the site runs the version, and the bundle is suspended there. */
+  isSuspendedWithVersion: boolean;
   /** Says when the site's next window opens, if the site waits for it. */
   opensAt: string | null;
 }
 
-const isHeld = ({ version, site, bundle }: Pick<RunFacts, "version" | "site" | "bundle">) => {
+const isHeld = ({ version, site, bundle }: Pick<SiteInRun, "version" | "site" | "bundle">) => {
   if (site.owner !== undefined && !hasHold(site, bundle)) return `gets ${version} when its owner lets it start`;
   const suspension = site.held === null ? describeSuspensions(suspensionsOf(site, bundle.bundle)) : null;
   return suspension === null
     ? `is held, and gets ${version} after that${detail(site.findings.some(({ cause }) => cause === "cloned") ? null : site.held)}`
     : `gets ${version} later: ${suspension}`;
 };
-const isSuspendedWith = ({ version, site, bundle }: RunFacts) =>
+const isSuspendedWith = ({ version, site, bundle }: SiteInRun) =>
   `has ${version}, but is not counted in its wave${detail(describeSuspensions(suspensionsOf(site, bundle.bundle)))}`;
 const hasHold = (site: SiteView, { bundle }: BundleView) =>
   site.held !== null || suspensionsOf(site, bundle).length > 0;
-const waits = (facts: RunFacts) => {
+const waits = (facts: SiteInRun) => {
   const { version, site, wave, isOpen, run, status } = facts;
   if (hasHold(site, facts.bundle)) return isHeld(facts);
   return `waits for ${isOpen ? "its turn in " : ""}wave ${wave} of ${run}, which brings ${version}. ${status}`;
 };
-const atRest = ({ bundle, site }: RunFacts) =>
+const atRest = ({ bundle, site }: SiteInRun) =>
   reasonByAssignment(bundle, site) ??
   (bundle.ahead && `runs a newer version than ${bundle.ahead.version} of ${bundle.ahead.run}`);
-const failed = ({ version, cause }: RunFacts) => failedWith(version, cause);
-const downloads = ({ version, bundle: { images } }: RunFacts): string | null =>
+const failed = ({ version, cause }: SiteInRun) => failedWith(version, cause);
+const downloads = ({ version, bundle: { images } }: SiteInRun): string | null =>
   images?.state === "downloading" ? `downloads the images of ${version}: ${images.message}` : null;
 
-/** Explains for each outcome in a run why the site is not in the desired state. */
-export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => string | null>> = {
+/**
+ * Explains for each outcome in a run why the site is not in the desired state. What a site waits
+ * for may have a sentence of its own.
+ */
+export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: SiteInRun) => string | null>> = {
   pending: waits,
   ready: waits,
   preparing: (facts) => downloads(facts) ?? `checks whether it can run ${facts.version}`,
@@ -77,20 +84,43 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
   timedOut: ({ version, cause, hasStarted }) =>
     `${hasStarted ? "was not healthy with" : "did not start"} ${version} in time${detail(cause)}`,
   offline: ({ version }) => isAway(version),
-  held: (facts) => (facts.isUntested ? isSuspendedWith(facts) : isHeld(facts)),
-  deferred: ({ version, run, cause, isSigned, opensAt, isUntested, bundle: { blocked } }) =>
-    isUntested
-      ? `has ${version}, but is not counted in its wave${detail(cause)}`
-      : blocked === undefined && !isSigned
-        ? `waits for the next window of ${run}, which brings ${version}${opensAt === null ? "" : `; the window opens at ${opensAt}`}`
-        : `has not started ${version}${detail(cause)}`,
+  held: (facts) => (facts.isSuspendedWithVersion ? isSuspendedWith(facts) : isHeld(facts)),
+  deferred: describeNotStarted,
   ahead: atRest,
   skipped: ({ version, run }) => `was taken out of ${run}, which brings ${version}`,
   ineligible: ({ version, cause }) => `cannot run ${version}${detail(cause)}`,
 };
 
-export function describePin(version: string, { id }: SiteView): string {
-  return `was reverted from ${version} by a person, and is pinned; \`skerry site retry ${id} --reason TEXT\` gives it that version again`;
+export function describeNotStarted({ version, cause }: Pick<SiteInRun, "version" | "cause">): string {
+  return `has not started ${version}${detail(cause)}`;
+}
+
+/** An obstacle that the site reports will still be there when its window opens. */
+export function describeWindow(facts: SiteInRun): string {
+  const { version, run, opensAt, bundle } = facts;
+  if (bundle.blocked !== undefined) return describeNotStarted(facts);
+  return `waits for the next window of ${run}, which brings ${version}${opensAt === null ? "" : `; the window opens at ${opensAt}`}`;
+}
+
+export function describeNotCounted({ version, cause }: SiteInRun): string {
+  return `has ${version}, but is not counted in its wave${detail(cause)}`;
+}
+
+export function describeOwnValues({ version, rollout, site, why }: SiteInRun): string {
+  return describeNotStarted({ version, cause: describeTakeover(rollout, site.id, why) });
+}
+
+/** `message` is the site's list of objects and keys. */
+export function describeTakeover(rollout: string, site: string, message: string | undefined): string {
+  const command = `skerry rollout approve ${rollout} --site ${site} --reason TEXT`;
+  return `${describeBlocked({ reason: "takeover", message })}; to agree, run \`${command}\``;
+}
+
+export function describePin({ target, bundle, site }: SiteInRun): string {
+  return (
+    reasonByAssignment(bundle, site) ??
+    `was reverted from ${target} by a person, and is pinned; \`skerry site retry ${site.id} --reason TEXT\` gives it that version again`
+  );
 }
 
 /** `revert` is the command that would revert the version at this site, if there is one. */

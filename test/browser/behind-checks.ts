@@ -1,8 +1,9 @@
 import { strict as assert } from "node:assert";
 import { lostDecisions } from "../../hub/fleet/lost-decisions.ts";
 import { availableVerbs } from "../../hub/rollout/requests/verb-rules.ts";
-import type { BehindReason, StableVersion, Standing } from "../../hub/rollout/status/standing.ts";
+import type { StableVersion, Standing } from "../../hub/rollout/status/standing.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
+import type { BehindReason } from "../../shared/texts/behind-reasons.ts";
 import { completed } from "../hub/rollout/outlook.ts";
 import { sampleOf, specOf } from "../hub/rollout/samples.ts";
 import { type Check, counts } from "./check.ts";

@@ -217,7 +217,7 @@ export function brokenLab(now: number): Snapshot {
 /** The takeover would change the sites of the canary wave. */
 export function unapproved(now: number): Snapshot {
   const run = runFor(DONE, { kind: "rolling", wave: 1, step: "gating", since: now - 42_000 }, now);
-  const waiting = { outcome: "deferred", code: "policy" } as const;
+  const waiting = { outcome: "deferred", code: "policy", waitsFor: "takeover" } as const;
   const sites = ProgressMap.of(
     [...run.sites].map(([id, site]) => [id, site.wave === 1 ? { ...site, ...waiting } : site]),
   );

@@ -122,6 +122,7 @@ rules: |
   | `step` | first commits a [version in between](rollout-rules.md#steps) | no |
   | `step-failed`, `no-step` | needs a version in between, which has failed there or is missing | yes |
   | `owner`, `drive` | waits for [its owner, or for a USB drive](remote-sites.md) | no |
+  | `takeover` | waits for an approval, because the version would replace its own values | yes |
   | `aborted`, `no-stable`, `stopped` | waits for a candidate or a stable version that is stopped | yes |
   | `failed`, `failures` | has failed, or waits because other late sites have failed | yes |
   | `held`, `pinned`, `skipped`, `late` | is left out by a hold, `site revert`, `rollout skip` or `late: ignore` | yes |

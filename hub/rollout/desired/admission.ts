@@ -16,7 +16,6 @@ import {
   assignmentOfRun,
   failureOf,
   hasBegun,
-  holdOfBundle,
   originOf,
   recordOfRun,
   requestFor,
@@ -45,6 +44,7 @@ import type { TakeSlot } from "./pace.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import { lastGoodCommit } from "./revert-destination.ts";
 import { waitForStep } from "./steps.ts";
+import { waitForHold } from "./wait-for-hold.ts";
 import { waitForOwner } from "./wait-for-owner.ts";
 import { waitForPace } from "./wait-for-pace.ts";
 import { takeoverWait } from "./wait-for-takeover.ts";
@@ -80,7 +80,7 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   const progress = run.sites.get(site.member.id);
   const excluded = exclusion(run, site, facts, progress) ?? checkNotAhead(run, site, facts);
   if (excluded !== null) return excluded;
-  if (progress === undefined) return { reason: "late" };
+  if (progress === undefined) return { reason: rulesOf(run).late === "ignore" ? "late-ignored" : "late" };
   const applicant = applicantOf(owner, progress, site, facts);
   const wait =
     checkHubUpgrade(applicant) ??
@@ -201,12 +201,12 @@ function checkPrepared(applicant: Applicant): Wait | null {
   return needsDryRun && !isReady(run, progress, site) ? { reason: "not-ready" } : null;
 }
 
-function checkNotHeld({ site: { member, bundle } }: Applicant): Wait | null {
-  return holdOfBundle(member.site, bundle) === null ? null : { reason: "held" };
+function checkNotHeld({ site }: Applicant): Wait | null {
+  return waitForHold(site);
 }
 
 function checkWindowOpen(applicant: Applicant): Wait | null {
-  return windowClosesAt(applicant) === null ? { reason: "deferred" } : null;
+  return windowClosesAt(applicant) === null ? { reason: "window" } : null;
 }
 
 /** Returns null if the site's window is closed, and infinity if no window applies to the site. */
@@ -225,10 +225,10 @@ function checkSignedConditions({ owner, site: { member, item }, facts: { hub, no
   if (item?.digest === shortenDigest(target.digest)) return null;
   const until = target.delays === undefined ? null : earliestStart(target.delays, member, now);
   if (until !== null) {
-    return { reason: "deferred", code: "rushed", why: `its signed delay ends at ${formatTimestamp(until)}`, until };
+    return { reason: "signed-delay", why: `its signed delay ends at ${formatTimestamp(until)}`, until };
   }
   const unmet = unmetRequirementAt(member, target, hub);
-  return unmet === null ? null : { reason: "deferred", code: "requires", why: unmet.why };
+  return unmet === null ? null : { reason: "required-bundle", why: unmet.why };
 }
 
 function revisionFor(applicant: Applicant): Revision {

@@ -149,7 +149,7 @@ function staying(desired: Desired, site: SiteState, facts: BundleFacts): Desired
 }
 
 const NO_VERSION: Wait = { reason: "ineligible", code: "not-found", why: "it runs no version that the hub knows" };
-const CHANGES_VERSION: Wait = { reason: "deferred", code: "busy", why: "it first changes its version" };
+const CHANGES_VERSION: Wait = { reason: "other-update", why: "it first changes its version" };
 
 /**
  * A run that keeps each site's version leaves that version to the other rules. It admits a site

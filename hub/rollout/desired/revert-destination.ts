@@ -10,14 +10,7 @@ import { obstacleOf } from "../../fleet/blocked.ts";
 import { commitsOf, isUpToDate, versionKey } from "../../fleet/commits.ts";
 import type { Commit } from "../../fleet/site.ts";
 import { type BundleFacts, contentOf, isFromBackup, runOfFile, targetOf } from "../facts/bundle-facts.ts";
-import {
-  hasAcknowledged,
-  holdOfBundle,
-  originOf,
-  type SiteState,
-  valuesSince,
-  waitsAfterUpgrade,
-} from "../facts/evidence.ts";
+import { hasAcknowledged, originOf, type SiteState, valuesSince, waitsAfterUpgrade } from "../facts/evidence.ts";
 import { comesAfter, inheritsFrom } from "../facts/lineage.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { confirmedTerm, isRollbackRun, keepsVersions, repeatsFor } from "../model/purpose.ts";
@@ -28,6 +21,7 @@ import { revertFactsOf } from "../status/revert-facts.ts";
 import { recordAfterRevert, whyNewestIsRefused } from "./kept-values.ts";
 import { isOriginOf, isPastRemoval, selects } from "./membership.ts";
 import { unmetRequirementAt } from "./requirements.ts";
+import { waitForHold } from "./wait-for-hold.ts";
 
 /** Says where the revert of `run` sends a site, or why the site stays and needs a person. */
 export type RollbackPlan = { run: AnyRun } & ((Destination & { waits: Wait | null }) | NoRollback);
@@ -102,12 +96,13 @@ export function waitsAfterRestore(site: SiteState, facts: BundleFacts): boolean 
 function rollbackAfterHold(site: SiteState, facts: BundleFacts): RollbackPlan | null {
   const { member, bundle, sent } = site;
   const good = lastGoodCommit(site, facts);
-  if (good === undefined || holdOfBundle(member.site, bundle) === null) return null;
+  const hold = waitForHold(site);
+  if (good === undefined || hold === null) return null;
   const run = revertOf(commitsOf(member.site, bundle).at(-1) as Commit, site, facts);
   const target = targetOf(good, sent, facts);
   if (run === undefined || target === undefined) return null;
   const { record } = member;
-  return { run, kind: "rollback", target, record, isMigrated: false, mayGoDown: true, waits: { reason: "held" } };
+  return { run, kind: "rollback", target, record, isMigrated: false, mayGoDown: true, waits: hold };
 }
 
 /**
@@ -120,8 +115,10 @@ function isHaltedByRollbackRun({ id, rollout }: AnyRun, facts: BundleFacts): boo
   return replaced === undefined || !comesAfter(replaced, id);
 }
 
-function whyRollbackWaits({ member, bundle, sent }: SiteState, { hub }: BundleFacts): Wait | null {
-  if (holdOfBundle(member.site, bundle) !== null) return { reason: "held" };
+function whyRollbackWaits(site: SiteState, { hub }: BundleFacts): Wait | null {
+  const { member, sent } = site;
+  const hold = waitForHold(site);
+  if (hold !== null) return hold;
   // The report may come from a restored hub's backup, and the site may run another version by now.
   const [acknowledged = 1] = member.site.report?.body.assignment ?? [];
   return sent !== undefined && Math.max(sent.introduced[0], acknowledged) < hub.term ? { reason: "offline" } : null;

@@ -1,4 +1,5 @@
 /** This file says what the hub assigns to a site that gets no other version. */
+
 import { compareVersionOrder, type VersionOrder } from "../../../shared/contract/documents/schema-types.ts";
 import { isReportOf, type ReportItem } from "../../../shared/contract/messages/report.ts";
 import { ineligibleReason } from "../../../shared/waves/eligibility.ts";
@@ -13,6 +14,7 @@ import { rolloutOf } from "../model/run-id.ts";
 import type { Wait } from "../model/wait.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import { lastGoodCommit, waitsAfterRestore } from "./revert-destination.ts";
+import { waitForHold } from "./wait-for-hold.ts";
 
 /**
  * Returns the revision that the site has or is installing, or null if the hub cannot name it.
@@ -53,7 +55,8 @@ function hasFailedIn(run: Run, { member }: SiteState): boolean {
  * if it can.
  */
 function whyNoRedeploy(site: SiteState, owner: RunFacts | undefined, { hub }: BundleFacts): Wait | null {
-  if (holdOfBundle(site.member.site, site.bundle) !== null) return { reason: "held" };
+  const hold = waitForHold(site);
+  if (hold !== null) return hold;
   if (owner === undefined) return hub.fleetPauses.length > 0 || hub.restored !== null ? { reason: "blocked" } : null;
   const isItsVersion = isSameVersion(site.item, owner.run.target);
   const isBlocked = owner.blockers.some(

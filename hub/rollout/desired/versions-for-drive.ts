@@ -10,7 +10,7 @@ import { type BundleFacts, contentOf, targetOf } from "../facts/bundle-facts.ts"
 import { keptRecord, type SiteState, siteState, valuesSince } from "../facts/evidence.ts";
 import { stopsOf } from "../facts/history.ts";
 import type { Run } from "../model/run.ts";
-import type { Wait } from "../model/wait.ts";
+import { SITE_WAITS } from "../status/site-waits.ts";
 import type { Desired } from "./desired-version.ts";
 import { afterCommit, asServedByDrive, entryOf, type Move, movesOf } from "./drive-outcome.ts";
 import { offeredVersion } from "./offered-version.ts";
@@ -35,14 +35,6 @@ export interface DriveVersions {
 
 /** The assignment on a drive has a size limit, so it names only the newest stopped versions. */
 const MAX_STOPPED = 16;
-
-const WHY: Partial<Record<Wait["reason"], string>> = {
-  wave: "its wave has not begun",
-  blocked: "its run is paused or stopped",
-  held: "the site is held",
-  pinned: "the site was reverted",
-  "gave-up": "it failed at this site",
-};
 
 /**
  * Returns what a USB drive should bring to a site for one bundle, or null if the site has nothing
@@ -174,6 +166,6 @@ function noteOf(
   if (waits === null) return hasOldValues ? `not its newest values: run \`${fix}\`` : null;
   const hasVersion = target !== undefined && isSameVersion(target, owner.run.target);
   if (hasVersion && !hasOldValues) return null;
-  const why = waits.why ?? WHY[waits.reason] ?? `see \`skerry rollout status ${rollout}\``;
+  const why = waits.why ?? SITE_WAITS[waits.reason].onDrive ?? `see \`skerry rollout status ${rollout}\``;
   return `not ${hasVersion ? "its newest values" : owner.run.target.version}: ${why}`;
 }

@@ -5,6 +5,7 @@ import { ownValue } from "../../../shared/own-value.ts";
 import type { SiteState } from "../facts/evidence.ts";
 import type { Revision } from "../model/revision.ts";
 import type { Wait } from "../model/wait.ts";
+import { waitForHold } from "./wait-for-hold.ts";
 
 const WHY: Readonly<Record<OwnerWait, string>> = {
   hold: "its owner holds it",
@@ -29,9 +30,11 @@ export function waitForOwner({ target, record }: Revision, site: SiteState, need
     entry.record === record;
   // The site was offered the version at the end, and the owner's decision covers the steps to it.
   const offer = owner.offers.find((entry) => (site.asStep ? entry.bundle === bundle : isOfRevision(entry)));
-  if (offer === undefined) return { reason: "held", why: "its owner decides, once the site has the version" };
+  // A hold outlasts the owner's decision, so a person must know of it.
+  const reason = waitForHold(site)?.reason ?? "owner";
+  if (offer === undefined) return { reason, why: "its owner decides, once the site has the version" };
   if (offer.waitsFor !== undefined)
-    return { reason: "held", why: ownValue(WHY, offer.waitsFor) ?? `it waits for its owner (${offer.waitsFor})` };
+    return { reason, why: ownValue(WHY, offer.waitsFor) ?? `it waits for its owner (${offer.waitsFor})` };
   const hasPassed = prepared.some((entry) => isOfRevision(entry) && entry.code === undefined);
   return needsDryRun && !hasPassed && !site.asStep ? { reason: "not-ready" } : null;
 }

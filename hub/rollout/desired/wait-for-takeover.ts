@@ -2,7 +2,6 @@
  * With `prepare.approveTakeover`, a site gets its first version of a bundle only if its dry run
  * shows that nothing would change, or if a person has approved the result of that dry run.
  */
-import { UNAPPROVED } from "../../../shared/contract/documents/rollout.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { UNAPPROVED_TEXT } from "../../../shared/texts/code-text.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
@@ -15,7 +14,7 @@ import { lastGoodCommit } from "./revert-destination.ts";
 
 const NO_DRY_RUN: Wait = { reason: "not-ready", why: "its takeover needs a dry run" };
 
-const NOT_APPROVED: Wait = { reason: "deferred", code: UNAPPROVED, why: UNAPPROVED_TEXT };
+const NOT_APPROVED: Wait = { reason: "takeover", why: UNAPPROVED_TEXT };
 
 /** Unlike `prepare`, this also holds for a site that catches up during a later run. */
 export function guardsTakeovers(run: Run): boolean {

@@ -1,4 +1,4 @@
-import { awaitsRetry, CONFLICT, NEVER_COUNTED, type SiteProgress } from "../model/site-progress.ts";
+import { awaitsRetry, NEVER_COUNTED, type SiteProgress } from "../model/site-progress.ts";
 
 export type Group = "marked" | "broken" | "silent" | "updated" | "inherits" | "exposed";
 
@@ -7,8 +7,8 @@ export type Group = "marked" | "broken" | "silent" | "updated" | "inherits" | "e
  */
 export const GROUPS: Record<Group, (progress: SiteProgress) => boolean> = {
   marked: (progress) => {
-    const { isWaived, isExcusable, hasLostClaim, hasLosses, why } = progress;
-    return isWaived || isExcusable || hasLostClaim || hasLosses || why === CONFLICT || awaitsRetry(progress);
+    const { isWaived, isExcusable, hasLostClaim, hasLosses, waitsFor } = progress;
+    return isWaived || isExcusable || hasLostClaim || hasLosses || waitsFor === "conflict" || awaitsRetry(progress);
   },
   broken: ({ isBroken }) => isBroken === true,
   silent: (progress) => progress.silentSince !== undefined && isUpdated(progress),

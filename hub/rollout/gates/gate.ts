@@ -2,7 +2,7 @@ import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts"
 import type { Fleet } from "../../fleet/site.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
-import type { NotCounted, Reason } from "../model/reason.ts";
+import { type NotCounted, type Reason, withWaits } from "../model/reason.ts";
 import type { Run } from "../model/run.ts";
 
 /**
@@ -41,5 +41,5 @@ export interface GateInput {
 /** Samples the unavailable sites of one wave, or of all waves if `wave` is null. */
 export function notCounted(wave: number | null, counts: SiteCounts): NotCounted {
   const sample = (outcome: SiteOutcome) => counts.sample(wave, [outcome]);
-  return { offline: sample("offline"), held: sample("held"), deferred: sample("deferred") };
+  return { offline: sample("offline"), held: sample("held"), deferred: withWaits(sample("deferred"), counts.sites) };
 }

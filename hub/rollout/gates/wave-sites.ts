@@ -3,7 +3,7 @@ import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/contract/docume
 import { tolerableUnhealthy } from "../../../shared/waves/percent.ts";
 import type { MarkedSite, SiteCounts } from "../facts/site-counts.ts";
 import { SAMPLE_SIZE } from "../model/reason.ts";
-import { awaitsRetry, CONFLICT, NEVER_COUNTED } from "../model/site-progress.ts";
+import { awaitsRetry, NEVER_COUNTED } from "../model/site-progress.ts";
 
 /** Answers questions about the sites of one wave, without the excused and the waived sites. */
 export interface WaveSites {
@@ -49,7 +49,7 @@ export function waveSites(wave: number, counts: SiteCounts): WaveSites {
     silent: counts.group("silent", wave).filter((each) => isCounted(each) && !each.progress.isWaived),
     excused,
     awaitingRetry: marked.filter((each) => isCounted(each) && awaitsRetry(each.progress)).length,
-    conflicts: marked.filter(({ progress }) => progress.why === CONFLICT).length,
+    conflicts: marked.filter(({ progress }) => progress.waitsFor === "conflict").length,
   };
 }
 

@@ -1,12 +1,10 @@
 /** A site waits by itself before a version replaces its own values in a ConfigMap or Secret. */
-import { awaitsApproval } from "../../../shared/contract/documents/rollout.ts";
-import { UNAPPROVED_TEXT } from "../../../shared/texts/code-text.ts";
 import type { Run } from "./run.ts";
 import type { SiteProgress } from "./site-progress.ts";
 
 /** Returns true if the site itself has said that it waits, and `why` then has its message. */
 export function guardsOwnValues(progress: SiteProgress | undefined): boolean {
-  return progress !== undefined && awaitsApproval(progress) && progress.why !== UNAPPROVED_TEXT;
+  return progress?.waitsFor === "own-values";
 }
 
 /** The approval of a dry run counts too, because its diff has shown the keys that change. */
@@ -20,6 +18,6 @@ export function mayReplaceValues({ takeovers }: Run, site: string): boolean {
  */
 export function mayAuthorApprove({ sites }: Run, site?: string): boolean {
   if (site !== undefined) return guardsOwnValues(sites.get(site));
-  for (const [, progress] of sites) if (awaitsApproval(progress) && !guardsOwnValues(progress)) return false;
+  for (const [, progress] of sites) if (progress.waitsFor === "takeover") return false;
   return true;
 }

@@ -1,5 +1,7 @@
 import type { Failure, SiteSample } from "../../../shared/contract/api/run-status.ts";
 import type { Loss } from "../../../shared/contract/messages/losses.ts";
+import type { ProgressMap } from "./progress-map.ts";
+import type { WaitReason } from "./wait.ts";
 
 /**
  * A reason is one thing that holds a run. The gates and the blockers return reasons, and the table
@@ -23,7 +25,14 @@ interface Subject {
 }
 
 /** Lists the sites that the gate does not count at the moment. */
-export type NotCounted = Record<"offline" | "held" | "deferred", SiteSample>;
+export interface NotCounted {
+  offline: SiteSample;
+  held: SiteSample;
+  deferred: { count: number; first: readonly DeferredSite[] };
+}
+
+/** The sentences about a run name what its deferred sites wait for. */
+export type DeferredSite = Failure & { waitsFor?: WaitReason | undefined };
 
 /**
  * Names a run of another rollout that goes first, because it updates some of the same sites.
@@ -152,6 +161,10 @@ export function allOf(sites: readonly Failure[]): SiteSample {
 /** Returns the sites of a wait. */
 export function sampleOf(sites: readonly Failure[]): SiteSample {
   return { count: sites.length, first: sites.slice(0, SAMPLE_SIZE) };
+}
+
+export function withWaits({ count, first }: SiteSample, sites: ProgressMap): NotCounted["deferred"] {
+  return { count, first: first.map((each) => ({ ...each, waitsFor: sites.get(each.site)?.waitsFor })) };
 }
 
 export function idsOf({ first }: SiteSample): string[] {

@@ -1,6 +1,7 @@
 import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
+import type { WaitReason } from "./wait.ts";
 
 /** Describes one site within a run, in the form that the database stores. */
 export interface SiteProgress {
@@ -16,6 +17,8 @@ export interface SiteProgress {
   /** An unfinished update times out at this time. */
   dueAt: number | null;
   code: ErrorCode | null;
+  /** Says what the site waits for, unless that is only its turn. */
+  waitsFor?: WaitReason;
   /** Explains to people why the site is deferred or ineligible, or cannot roll back. */
   why?: string;
   /** Says when a person asked for a retry. */
@@ -69,18 +72,6 @@ export interface EarlierTrouble {
   hasSpread?: true;
 }
 
-/** A site with this reason refuses the version until a person has changed one of the bundles. */
-export const CONFLICT = "another bundle has one of its objects";
-
-/**
- * A site is deferred with this code while the version has no Pod there that could run, or a check
- * of the version has no data.
- */
-export const UNTESTED = "not-found" satisfies ErrorCode;
-
-/** A site is deferred with this code while the node for a new Pod is cordoned or tainted. */
-export const CORDONED = "kube" satisfies ErrorCode;
-
 export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 export const UPDATING: ReadonlySet<SiteOutcome> = new Set(["notified", "applying", "verifying"]);
 export const UNDECIDED: readonly SiteOutcome[] = ["pending", "preparing", "ready", ...UPDATING];
@@ -93,8 +84,8 @@ export function isFailure(progress: SiteProgress | undefined): boolean {
 }
 
 /** Returns true if the site has failed, and its retry waits for the site's window. */
-export function awaitsRetry({ retriedAt, outcome, code }: SiteProgress): boolean {
-  return retriedAt !== undefined && outcome === "deferred" && code === null;
+export function awaitsRetry({ retriedAt, waitsFor }: SiteProgress): boolean {
+  return retriedAt !== undefined && waitsFor === "window";
 }
 
 export function pendingProgress(wave: number, now: number): SiteProgress {
@@ -110,6 +101,7 @@ export function exposureOf({ updatedAt, exposedAt = updatedAt }: SiteProgress): 
 export interface SiteVerdict {
   outcome: SiteOutcome;
   code: ErrorCode | null;
+  waitsFor?: WaitReason | undefined;
   why?: string | undefined;
   notReady?: true;
   /** Is true if the run has given the site a version. */

@@ -1,4 +1,6 @@
+import type { BehindReason } from "../../../shared/texts/behind-reasons.ts";
 import { isAllowedByRecord, isOutOfScope } from "../../../shared/waves/eligibility.ts";
+import { obstacleOf } from "../../fleet/blocked.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Desired } from "../desired/desired-version.ts";
 import { asServedByDrive } from "../desired/drive-outcome.ts";
@@ -11,9 +13,11 @@ import { type BundleFacts, newestOfFile, type RunFacts } from "../facts/bundle-f
 import { holdOfBundle, isUpdating, isVisited, type SiteState } from "../facts/evidence.ts";
 import { stopsOf } from "../facts/history.ts";
 import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
-import { isFinal, isStopped, type Run, rulesOf } from "../model/run.ts";
+import { isFinal, isStopped, type Run } from "../model/run.ts";
 import type { Wait } from "../model/wait.ts";
-import type { Behind, BehindReason, Standing } from "../status/standing.ts";
+import { SITE_WAITS } from "../status/site-waits.ts";
+import type { Behind, Standing } from "../status/standing.ts";
+import { waitAtSite } from "./wait-at-site.ts";
 
 /** These maps have an entry for each rollout, and `served` only for those without a file. */
 interface SitesByRollout {
@@ -91,28 +95,39 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
   if (!isAllowedByRecord(member, bundle)) return null;
   if (isVisited(site)) return { reason: "drive" };
   if (rollbackPlan?.kind === "stays") return { reason: "no-rollback", why: rollbackPlan.why };
-  if (rollbackPlan?.waits?.reason === "held") return heldBy(rollbackPlan.waits, site);
-  if (rollbackPlan !== null) return { reason: rollbackPlan.waits?.reason === "upgrade" ? "upgrade" : "rolling-back" };
-  if (desired.climb !== undefined && desired.reason !== "pinned") return behindStep(desired.climb, catchUp, site);
+  if (rollbackPlan !== null) return behindRollback(rollbackPlan.waits);
+  if (desired.climb !== undefined && desired.reason !== "pinned")
+    return behindStep(desired.climb, catchUp, site, facts);
   if (activePin(site) !== undefined && (desired.reason !== "admitted" || keepsVersions(owner.run)))
     return { reason: "pinned" };
   if (site.item === undefined ? desired.reason === "staying" && desired.revision?.mayStart : isUpdating(site.item))
-    return UPDATING;
+    return whileAssigned(site, facts);
   if (site.item === undefined && desired.reason === "staying" && waitsAfterRestore(site, facts))
     return { reason: "restore" };
-  if (catchUp !== null && catchUp.waits?.reason !== "candidate") return behindRun(catchUp.stable, catchUp.waits, site);
-  if (newest.stage.kind === "completed" && !isStopped(newest)) return behindRun(owner, desired.waits, site);
-  if (newest.id === owner.run.id && !owner.blockers.some(isStop)) return behindRun(owner, desired.waits, site);
+  if (catchUp !== null && catchUp.waits?.reason !== "candidate")
+    return behindRun(catchUp.stable, catchUp.waits, site, facts);
+  if (newest.stage.kind === "completed" && !isStopped(newest)) return behindRun(owner, desired.waits, site, facts);
+  if (newest.id === owner.run.id && !owner.blockers.some(isStop)) return behindRun(owner, desired.waits, site, facts);
   if (stableRunFor(rollout, site, facts) === undefined) return { reason: "no-stable" };
   // A site that has never reported gets the stable version as soon as it does.
   return { reason: catchUp !== null ? "aborted" : holdOfBundle(member.site, bundle) === null ? "offline" : "held" };
 }
 
-const UPDATING: Behind = { reason: "updating" };
+function behindFor({ reason, why }: Wait): Behind {
+  return { reason: SITE_WAITS[reason].behind, why };
+}
 
-/** A site also counts as held while it waits for its owner, but then nobody has a hold to end. */
-function heldBy({ why }: Wait, { member, bundle }: SiteState): Behind {
-  return { reason: holdOfBundle(member.site, bundle) === null ? "owner" : "held", why };
+/** The hub does not hold the site back, but the site may report that it waits. */
+function whileAssigned({ member, bundle, sent }: SiteState, { runs }: BundleFacts): Behind {
+  const run = sent && runs.get(sent.run)?.run;
+  const waits = run && waitAtSite(obstacleOf(member.site, bundle, sent), run, member.id);
+  return { reason: waits ? SITE_WAITS[waits.reason].behind : "updating" };
+}
+
+/** The other waits of a rollback are short, or concern the whole hub. */
+function behindRollback(waits: Wait | null): Behind {
+  const isOwn = waits !== null && (waits.reason === "upgrade" || SITE_WAITS[waits.reason].outcome === "held");
+  return isOwn ? behindFor(waits) : { reason: "rolling-back" };
 }
 
 function revertedAtLastVisit({ member }: SiteState, facts: BundleFacts): Behind {
@@ -121,34 +136,20 @@ function revertedAtLastVisit({ member }: SiteState, facts: BundleFacts): Behind 
   return { reason: "drive", why: "the version that it runs was reverted" };
 }
 
-function behindStep({ why }: Wait, step: Desired["catchUp"], site: SiteState): Behind {
-  const behind = step === null ? UPDATING : behindRun(step.stable, step.waits, site);
+function behindStep({ why }: Wait, step: Desired["catchUp"], site: SiteState, facts: BundleFacts): Behind {
+  if (step === null) return { reason: "step", why };
+  const behind = behindRun(step.stable, step.waits, site, facts);
   if (behind.reason === "failed") return { reason: "step-failed", why };
-  return behind === UPDATING ? { reason: "step", why } : { reason: behind.reason, why: behind.why ?? why };
+  return { reason: behind.reason === "updating" ? "step" : behind.reason, why: behind.why ?? why };
 }
 
-/** Translates what keeps the site from the version of this run. */
-function behindRun({ run, blockers }: RunFacts, waits: Wait | null, site: SiteState): Behind {
+/** Says what keeps the site from the version of this run. */
+function behindRun({ run, blockers }: RunFacts, waits: Wait | null, site: SiteState, facts: BundleFacts): Behind {
   const outcome = run.sites.get(site.member.id)?.outcome;
   if (outcome === "failed" || outcome === "reverted") return { reason: "failed" };
-  if (waits === null) return UPDATING;
-  const { reason, code, why } = waits;
-  switch (reason) {
-    case "gave-up":
-      return { reason: "failed" };
-    case "held":
-      return heldBy(waits, site);
-    case "wave":
-      return { reason: "candidate" };
-    case "late":
-      return { reason: rulesOf(run).late === "ignore" ? "late" : "candidate" };
-    case "deferred":
-      return { reason: code === undefined ? "window" : reason, why };
-    case "blocked":
-      return { reason: run.stage.kind === "completed" ? blockedBy(blockers, site) : "candidate" };
-    default:
-      return { reason, why };
-  }
+  if (waits === null) return whileAssigned(site, facts);
+  const isCatchUpBlocked = waits.reason === "blocked" && run.stage.kind === "completed";
+  return isCatchUpBlocked ? { reason: blockedBy(blockers, site) } : behindFor(waits);
 }
 
 /** A stop comes first for a site that runs something, because it outlasts a `fleet resume`. */

@@ -1,7 +1,7 @@
 import { DOWNLOADING } from "../../../shared/contract/documents/rollout.ts";
 import { isHealthy, isReportOf } from "../../../shared/contract/messages/report.ts";
 import type { SiteState } from "../facts/evidence.ts";
-import { type SiteProgress, type SiteVerdict, UNTESTED, UPDATING } from "../model/site-progress.ts";
+import { type SiteProgress, type SiteVerdict, UPDATING } from "../model/site-progress.ts";
 import { isReportValid } from "./follow-assignment.ts";
 import type { SiteContext } from "./site-context.ts";
 
@@ -18,17 +18,18 @@ export function withVerdict(
   const { now } = context;
   const deadline = deadlineOf(before, verdict, site, context);
   const isOverdue = deadline !== null && now >= deadline;
-  const { outcome, code, why, notReady } = isOverdue ? timedOut(before, site, context) : verdict;
+  const { outcome, code, waitsFor, why, notReady } = isOverdue ? timedOut(before, site, context) : verdict;
   const dueAt = outcome === "offline" ? null : deadline;
   const assignedAt = verdict.isAssigned === true ? (before.assignedAt ?? now) : null;
-  const isSame = outcome === before.outcome && code === before.code && notReady === before.notReady;
-  if (isSame && why === before.why && dueAt === before.dueAt && assignedAt === before.assignedAt) return before;
+  const isSame = outcome === before.outcome && code === before.code;
+  const hasSameExplanation = waitsFor === before.waitsFor && why === before.why && notReady === before.notReady;
+  if (isSame && hasSameExplanation && dueAt === before.dueAt && assignedAt === before.assignedAt) return before;
   const since = outcome === before.outcome ? before.since : now;
   const after = { ...before, outcome, code, dueAt, assignedAt, since };
   // Few sites have an explanation, and a copy that leaves out fields is slower than a full one.
-  if (why === before.why && notReady === before.notReady) return after;
-  const { notReady: _notReady, why: _why, ...rest } = after;
-  return { ...rest, ...(notReady && { notReady }), ...(why && { why }) };
+  if (hasSameExplanation) return after;
+  const { notReady: _notReady, waitsFor: _waitsFor, why: _why, ...rest } = after;
+  return { ...rest, ...(notReady && { notReady }), ...(waitsFor && { waitsFor }), ...(why && { why }) };
 }
 
 /**
@@ -62,7 +63,7 @@ function deadlineOf(
   if (before.dueAt !== null && isSameStep) return before.dueAt;
   // A healthy site did not have to report before its wave opened, or while the hub was down.
   const wasWatched = takeSlot !== null && phase.kind === "rolling" && phase.wave === before.wave;
-  const hadFinished = before.outcome === "succeeded" || (before.outcome === "deferred" && before.code === UNTESTED);
+  const hadFinished = before.outcome === "succeeded" || before.waitsFor === "untested";
   const isOnlySilent = hadFinished && item !== undefined && isHealthy(item);
   // A machine that had to wait for its version, such as an empty machine during a hold, is not
   // late.

@@ -1,10 +1,11 @@
-import { DOWNLOADING, type SiteOutcome, UNAPPROVED } from "../../../shared/contract/documents/rollout.ts";
+import { DOWNLOADING, type SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { isHealthy, isReportOf, isSettled, type ReportItem } from "../../../shared/contract/messages/report.ts";
 import { describeScaled } from "../../../shared/contract/messages/scaled-workloads.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
-import { obstacleOf, waitsForUncordon } from "../../fleet/blocked.ts";
+import { obstacleOf } from "../../fleet/blocked.ts";
 import type { Assigned } from "../../fleet/site.ts";
+import { waitForHold } from "../desired/wait-for-hold.ts";
 import {
   failureOf,
   hasAcknowledged,
@@ -16,12 +17,14 @@ import {
   type SiteState,
 } from "../facts/evidence.ts";
 import { offlineWithoutAnswerAt } from "../facts/offline.ts";
-import { mayReplaceValues } from "../model/own-values.ts";
 import { isRollbackRun } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
 import { isUnderWay, openWave, type Run } from "../model/run.ts";
-import { CONFLICT, CORDONED, type SiteProgress, type SiteVerdict, UNTESTED } from "../model/site-progress.ts";
+import { type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
+import type { Wait } from "../model/wait.ts";
+import { verdictOfWait } from "../status/site-waits.ts";
 import type { SiteContext } from "./site-context.ts";
+import { waitAtSite } from "./wait-at-site.ts";
 
 /** These functions read from a site's reports how far it has come with its assignment. */
 
@@ -70,19 +73,21 @@ export function assignedAs(outcome: SiteOutcome, code: ErrorCode | null = null):
   return { outcome, code, isAssigned: true };
 }
 
+function assignedAndWaiting(wait: Wait): SiteVerdict {
+  return { ...verdictOfWait(wait), isAssigned: true };
+}
+
 /** Evaluates a site that has acknowledged its assignment. */
 function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteState, context: SiteContext): SiteVerdict {
   const { member, item, bundle } = site;
   const obstacle = obstacleOf(member.site, bundle, assigned);
-  if (obstacle?.reason === "takeover") {
-    const waits = { ...assignedAs("deferred", UNAPPROVED), why: obstacle.message };
-    return mayReplaceValues(context.run, member.id) ? assignedAs("applying") : waits;
-  }
-  if (obstacle?.kind === "waits")
-    return assignedAs("deferred", waitsForUncordon(obstacle) ? CORDONED : (obstacle.code ?? "claimed"));
+  const waits = waitAtSite(obstacle, context.run, member.id);
+  if (waits !== null) return assignedAndWaiting(waits);
+  // A person has approved the takeover, and the site begins as soon as it hears of that.
+  if (obstacle?.reason === "takeover") return assignedAs("applying");
   const refused = refusalCode(member.site, bundle, assigned.digest);
   // The site keeps its assignment, so that it starts by itself when the other bundle lets go.
-  if (refused === "claimed") return { ...assignedAs("deferred", refused), why: CONFLICT };
+  if (refused === "claimed") return assignedAndWaiting({ reason: "conflict" });
   if (refused !== undefined) return assignedAs("failed", refused);
   if (item === undefined || !isReportOf(item, assigned)) return runsAnotherVersion(item, assigned, obstacle);
   if (item.state === "failed" || item.state === "stuck") {
@@ -91,9 +96,10 @@ function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteStat
   }
   const verdict = runsAssignedVersion(item, isReportValid(before, site, context));
   if (verdict.outcome === "succeeded" && !needsProof(context.run)) return verdict;
-  if (isSuspended(site)) return assignedAs("held");
+  const hold = isSuspended(site) ? waitForHold(site) : null;
+  if (hold !== null) return assignedAndWaiting(hold);
   const why = verdict.outcome === "succeeded" && context.run.purpose.kind === "release" ? whyUntested(item) : null;
-  return why === null ? verdict : { ...assignedAs("deferred", UNTESTED), why };
+  return why === null ? verdict : assignedAndWaiting({ reason: "untested", why });
 }
 
 /** In a rollback, and once the waves have passed, a healthy site is simply up to date. */

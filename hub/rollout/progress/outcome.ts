@@ -2,6 +2,7 @@
  * A site's way through a run is a state machine. Its states are the outcomes that people see, and
  * `site-event.ts` finds the event. `docs/develop/architecture.md` has a diagram.
  */
+
 import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
@@ -17,12 +18,13 @@ import type { Revision } from "../model/revision.ts";
 import { isStopped, lastOpenedWave } from "../model/run.ts";
 import { exposureOf, PENDING, pendingProgress, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
 import type { Wait } from "../model/wait.ts";
+import { excludesSite, verdictOfWait } from "../status/site-waits.ts";
 import { withVerdict } from "./deadline.ts";
 import { assignedAs, followAssignment, onItsWay } from "./follow-assignment.ts";
 import { withHealthMarks } from "./health-marks.ts";
 import { readiness } from "./readiness.ts";
 import type { SiteContext } from "./site-context.ts";
-import { type EventName, EXCLUDED, type SiteEvent, siteEvent } from "./site-event.ts";
+import { type EventName, type SiteEvent, siteEvent } from "./site-event.ts";
 
 interface Situation {
   before: SiteProgress;
@@ -142,7 +144,7 @@ function keepSlot(situation: Situation): SiteProgress {
 }
 
 function hold(situation: Situation): SiteProgress {
-  return forGates(situation, { outcome: "held", code: null });
+  return forGates(situation, verdictOfWait({ reason: "held" }));
 }
 
 function keepResult(situation: Situation): SiteProgress {
@@ -176,10 +178,10 @@ function whileWaiting(situation: Situation): SiteVerdict {
   const waiting = verdictOfWait(hasMissedStep(situation) ? { ...waits, reason: "offline" } : waits);
   const isPlanned = run.stage.kind === "planned";
   // Before the run begins, it is too early to tell that a site is ahead.
-  if (EXCLUDED.has(waits.reason) && !(isPlanned && waits.reason === "ahead")) return waiting;
+  if (excludesSite(waits) && !(isPlanned && waits.reason === "ahead")) return waiting;
   // A site stops reporting its takeover when its window closes, but people approve it by day.
   if (guardsOwnValues(before) && event.isServing && !isStopped(run))
-    return { outcome: before.outcome, code: before.code, why: before.why };
+    return verdictOfWait({ reason: "own-values", why: before.why });
   const meetsFrom = waits.reason !== "step" && waits.reason !== "no-step";
   const asksToPrepare = preparesFirst(run) && meetsFrom && !isPlanned && run.revert === undefined;
   if (asksToPrepare && event.isServing && before.retriedAt === undefined) {
@@ -197,26 +199,4 @@ function hasMissedStep({ event, site: { member, sent }, context: { facts, timeou
   if (sent === undefined || sent.run !== event.waits?.step || hasAcknowledged(member.site, sent)) return false;
   const assignedAt = facts.runs.get(sent.run)?.run.sites.get(member.id)?.assignedAt ?? now;
   return now >= offlineWithoutAnswerAt(member.site, assignedAt, timeouts.offlineAfter);
-}
-
-/** Returns the outcome that a site shows while it waits for this reason. */
-function verdictOfWait({ reason, code, why }: Wait): SiteVerdict {
-  switch (reason) {
-    case "pinned":
-      return { outcome: "ineligible", code: "rollback" };
-    case "upgrade":
-      return { outcome: "deferred", code: "assignment", why: "it has waited since the upgrade of the hub" };
-    case "step":
-      return { outcome: "deferred", code: "busy", why };
-    case "no-step":
-      return { outcome: "deferred", code: "requires", why };
-    case "ineligible":
-    case "ahead":
-    case "held":
-    case "deferred":
-    case "offline":
-      return { outcome: reason, code: code ?? null, why };
-    default:
-      return PENDING;
-  }
 }

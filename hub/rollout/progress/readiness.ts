@@ -1,10 +1,12 @@
 import { DOWNLOADING, type SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import { waitForHold } from "../desired/wait-for-hold.ts";
 import type { RunFacts } from "../facts/bundle-facts.ts";
 import { answerOf, isReady, preparesFirst } from "../facts/dry-run.ts";
-import { holdOfBundle, isDownloading, recordOfRun, type SiteState } from "../facts/evidence.ts";
+import { isDownloading, recordOfRun, type SiteState } from "../facts/evidence.ts";
 import { isStopped } from "../model/run.ts";
 import type { SiteProgress, SiteVerdict } from "../model/site-progress.ts";
+import { verdictOfWait } from "../status/site-waits.ts";
 import type { SiteContext } from "./site-context.ts";
 
 /** A site that did not answer gets this error code. */
@@ -24,15 +26,18 @@ export function readiness(before: SiteProgress, site: SiteState, context: SiteCo
   if (typeof answer === "string") return notReady(answer);
   if (isReady(run, before, site)) return { outcome: "ready", code: null };
   const hasGivenUp = before.notReady === true && before.code === NO_ANSWER;
+  const hold = waitForHold(site);
   if (context.isBlocked) {
     // A site cannot answer for a newer record, or if the pause began before its request was sent.
     // It is asked after the pause, with a new deadline.
     const request = ownValue(member.prepares, run.target.bundle);
     const isAsked = request === undefined ? before.outcome !== "preparing" : request.record >= recordOfRun(run, site);
     const isKept = isAsked && (KEPT_WHILE_PAUSED.has(before.outcome) || hasGivenUp);
-    return isKept ? before : { outcome: "pending", code: null };
+    if (!isKept) return { outcome: "pending", code: null };
+    // A hold may end or change during the pause.
+    return before.outcome === "held" ? { ...before, waitsFor: hold?.reason } : before;
   }
-  if (holdOfBundle(member.site, run.target.bundle) !== null) return { outcome: "held", code: null };
+  if (hold !== null) return verdictOfWait(hold);
   if (isDownloading(member.site, run.target.digest)) {
     const isGone = presence === "offline" || now - heardAt >= timeouts.deadline;
     return isGone ? { outcome: "offline", code: null } : { outcome: "preparing", code: DOWNLOADING };

@@ -3,6 +3,7 @@
  * what has just changed, so the same event repeats for as long as it lasts. `outcome.ts` has the
  * table that says what each event does to the site's outcome.
  */
+
 import { isReportOf, isSettled } from "../../../shared/contract/messages/report.ts";
 import { isAllowedByRecord } from "../../../shared/waves/eligibility.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
@@ -21,6 +22,7 @@ import {
 import { isFinal, isUnderWay, type Run, servesOnlyLateSites } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
 import type { Wait } from "../model/wait.ts";
+import { excludesSite } from "../status/site-waits.ts";
 import type { SiteContext } from "./site-context.ts";
 
 export type EventName =
@@ -54,8 +56,6 @@ export interface SiteEvent {
   waits: Wait | null;
 }
 
-/** A site that waits for one of these reasons will not get the version from this run. */
-export const EXCLUDED: ReadonlySet<Wait["reason"]> = new Set(["pinned", "ineligible", "ahead"]);
 const NOT_SELECTED: Wait = { reason: "ineligible", code: "record", why: "the rollout no longer selects its labels" };
 
 /** Returns the first event that applies, in the order of `EventName`. */
@@ -125,10 +125,10 @@ function overridingEvent(
   return isReinstalling || hasStarted(site, own) ? "hasBegun" : null;
 }
 
-function eventOfWait({ reason }: Wait, isOfAnother: boolean): EventName {
-  if (reason === "blocked") return isOfAnother ? "queued" : "blocked";
+function eventOfWait(waits: Wait, isOfAnother: boolean): EventName {
+  if (waits.reason === "blocked") return isOfAnother ? "queued" : "blocked";
   if (isOfAnother) return "moved";
-  return EXCLUDED.has(reason) ? "excluded" : "waits";
+  return excludesSite(waits) ? "excluded" : "waits";
 }
 
 function whyNotOwner(site: SiteState, { owner }: Desired, { run, facts }: SiteContext): Wait {

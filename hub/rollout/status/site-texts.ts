@@ -1,17 +1,12 @@
 /** These functions name sites in the sentences about a run. */
 
 import type { Failure, SiteSample } from "../../../shared/contract/api/run-status.ts";
-import { downloadsImages, UNAPPROVED } from "../../../shared/contract/documents/rollout.ts";
+import { downloadsImages } from "../../../shared/contract/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { isOrAre, sitesOf } from "../../../shared/texts/site-health.ts";
-import type { NotCounted } from "../model/reason.ts";
-import { CORDONED, UNTESTED } from "../model/site-progress.ts";
+import type { DeferredSite, NotCounted } from "../model/reason.ts";
 import { MAX_NAMES, type Sentence } from "./sentences.ts";
-
-/** Every other reason to defer a site has a code. */
-export function waitsForWindow({ outcome, code }: Pick<Failure, "outcome" | "code">): boolean {
-  return outcome === "deferred" && code === null;
-}
+import { rowOfWait } from "./site-waits.ts";
 
 export function updatedSites(
   healthy: number,
@@ -59,18 +54,10 @@ export function withCode({ site, code }: Failure): string {
   return `${site} (${code})`;
 }
 
-const AWAITED: Readonly<Record<string, string>> = {
-  [UNAPPROVED]: "an approval",
-  assignment: "a person after the upgrade of the hub",
-  busy: "another update",
-  [CORDONED]: "a node to be uncordoned",
-  [UNTESTED]: "a stopped workload to run, or for the data of a check",
-  requires: "another bundle or a version in between",
-  rushed: "its signed delay",
-};
-
-function withWait({ site, code }: Failure): string {
-  return code === null ? site : `${site} (waiting for ${AWAITED[code] ?? "another bundle"})`;
+function withWait(deferred: DeferredSite): string {
+  const row = rowOfWait(deferred);
+  const awaited = row?.outcome === "deferred" ? row.awaited : null;
+  return awaited === null ? deferred.site : `${deferred.site} (waiting for ${awaited})`;
 }
 
 export function hasBegun({ outcome }: Failure): boolean {

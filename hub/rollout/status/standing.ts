@@ -1,3 +1,4 @@
+import type { BehindReason } from "../../../shared/texts/behind-reasons.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import type { LateSites } from "../model/run.ts";
 
@@ -40,34 +41,3 @@ export interface Behind {
   /** Adds a clause for people, such as `it needs base 1.2.0 or newer, and the site has 1.1.0`. */
   why?: string | undefined;
 }
-
-export type BehindReason =
-  | "updating" // the site has been given the version, and may be offline
-  | "rolling-back" // the site is to leave a reverted version
-  | "no-rollback" // the site runs a reverted version, and may not leave it
-  | "candidate" // the site waits for the candidate, which may be the fix for the stable version
-  | "aborted" // the same, but the candidate was aborted or stopped, and will not come by itself
-  | "no-stable" // the candidate is stopped, and no version has completed for the site's labels
-  | "step" // the site first commits a version in between, because of `from`
-  | "step-failed" // that version has failed at this site
-  | "no-step" // the rollout has no such version for the site
-  | "window"
-  | "owner" // the owner of the site has not let the version start
-  | "drive" // the site's newest report came on a USB drive
-  | "deferred" // the site waits for a signed delay or for a required bundle
-  | "pace"
-  | "offline"
-  | "held"
-  | "not-ready" // the site prepares the version, or its dry run has failed
-  | "paused" // the fleet is paused or frozen
-  | "mirror" // the hub's mirror lacks the version
-  | "restore" // the site would catch up, but the hub was restored
-  | "upgrade" // only the rules of a newer hub would move the site
-  | "failures" // failures at other sites have paused the catching up
-  | "stopped" // the stable version is stopped
-  | "failed" // the version has failed at this site
-  | "pinned"
-  | "skipped"
-  | "late" // the rollout file has `late: ignore`
-  | "ahead" // the site runs a higher version, or one from another rollout that still selects it
-  | "ineligible";

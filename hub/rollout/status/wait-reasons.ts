@@ -16,7 +16,6 @@ import {
   sitesAre,
   updatedSites,
   waitingFor,
-  waitsForWindow,
   withCode,
   withNote,
 } from "./site-texts.ts";
@@ -103,7 +102,7 @@ export const WAIT_REASONS = {
     // Sites that wait for their window come by themselves, and the status says when.
     finding: ({ counted, absent, needed }) => (counted + absent.deferred.count < needed ? "run-quorum" : undefined),
     sentences: ({ wave, counted, of, needed, partial, absent }) => [
-      `${inWave(wave)}, ${absent.deferred.first.some(waitsForWindow) ? "sites wait for their window" : "too few sites are available"}`,
+      `${inWave(wave)}, ${absent.deferred.first.some(({ waitsFor }) => waitsFor === "window") ? "sites wait for their window" : "too few sites are available"}`,
       !partial && `${sitesOf(counted, of)} ${isOrAre(counted)} available, and the gate needs ${needed}`,
       ...notCounted(absent),
     ],

@@ -6,6 +6,7 @@
  */
 import type { Migration } from "../../../shared/database/migrations.ts";
 import { toPresentModel } from "./present-model.ts";
+import { addSiteWaits } from "./site-waits.ts";
 
 const SCHEMA = `
 CREATE TABLE meta (
@@ -268,9 +269,6 @@ const VERSION_0_11 = "";
 /** A hub of 0.11.0 would misread the runs of 0.12.0, so it must refuse this schema. */
 const VERSION_0_12 = "";
 
-/** A hub of 0.13.0 would misread what 0.14.0 stores, so it must refuse this schema. */
-const VERSION_0_14 = "";
-
 /** The index is the number in the column `unconverted`. */
 export const STORED_BEFORE = [undefined, "0.6.0", "0.7.0", "0.10.0"] as const;
 
@@ -297,5 +295,5 @@ export const MIGRATIONS: readonly Migration[] = [
   VERSION_0_11,
   VERSION_0_12,
   toPresentModel,
-  VERSION_0_14,
+  addSiteWaits,
 ];

@@ -237,6 +237,7 @@ const FAILURES = ["failed", "failing", "stuck", "rolled-back", "refused"] as con
 const CAUSE_ITSELF: Readonly<Partial<Record<Finding["cause"], readonly Finding["cause"][]>>> = {
   "behind-failed": FAILURES,
   "behind-updating": FAILURES,
+  "behind-takeover": FAILURES,
   "behind-deferred": [...FAILURES, "cordoned"],
   "behind-step-failed": FAILURES,
   "behind-no-rollback": ["no-rollback"],
@@ -259,11 +260,12 @@ function lags({ member, context, found }: SiteFacts): readonly Finding[] {
 
 function explanationOfLag(
   cause: string,
-  { rollout, stable }: LaggingRollout,
+  { rollout, stable, candidate }: LaggingRollout,
   context: FleetContext,
 ): string | undefined {
   if (cause === "behind-restore") return "restored";
   if (cause === "behind-paused") return "fleet-paused";
+  if (cause === "behind-takeover" && candidate !== null) return `approval ${candidate.run}`;
   if (cause === "behind-stopped") return `stable-stopped ${rollout}`;
   if (cause !== "behind-failures" || stable === null) return undefined;
   return context.explanations.get(versionKey(stable.target)) ?? `catch-up-paused ${rollout}`;

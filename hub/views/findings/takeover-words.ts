@@ -1,5 +1,5 @@
-import { describeBlocked } from "../../../shared/contract/messages/blocked.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import { describeTakeover } from "../../../shared/texts/site-reason.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { rolloutOf } from "../../rollout/model/run-id.ts";
@@ -10,10 +10,4 @@ export function takeoverWords({ id, site, assigned }: FleetMember, bundle: strin
   const obstacle = wanted && obstacleOf(site, bundle, wanted);
   if (wanted === undefined || obstacle?.reason !== "takeover") return null;
   return describeTakeover(rolloutOf(wanted.run), id, obstacle.message);
-}
-
-/** `message` is the site's list of objects and keys. */
-export function describeTakeover(rollout: string, site: string, message: string | undefined): string {
-  const command = `skerry rollout approve ${rollout} --site ${site} --reason TEXT`;
-  return `${describeBlocked({ reason: "takeover", message })}; to agree, run \`${command}\``;
 }

@@ -3,7 +3,7 @@ import { isOrAre } from "../../../shared/texts/site-health.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { RunOutlook } from "../../rollout/model/outlook.ts";
 import type { Run } from "../../rollout/model/run.ts";
-import { type EarlierTrouble, UNTESTED } from "../../rollout/model/site-progress.ts";
+import { type EarlierTrouble } from "../../rollout/model/site-progress.ts";
 import { countingReason } from "../../rollout/status/reasons.ts";
 import { aboutSites, type Sentence } from "../../rollout/status/sentences.ts";
 import { siteExplanation } from "../failures/failure-reasons.ts";
@@ -19,13 +19,13 @@ export function excusedSentences(
   versions: ReadonlyMap<string, string>,
 ): Sentence[] {
   const troubleAt = (site: string) => {
-    const { unhealthyBefore: trouble, code, why = "" } = run.sites.get(site) ?? {};
-    if (code === UNTESTED) return why;
+    const { unhealthyBefore: trouble, waitsFor, why = "" } = run.sites.get(site) ?? {};
+    if (waitsFor === "untested") return why;
     return `${trouble?.workload} was already unhealthy there with ${versionOf(trouble, versions)}`;
   };
   const reason = countingReason(heldBy);
   const deferred = reason !== undefined && "absent" in reason ? reason.absent.deferred.first : [];
-  const stopped = deferred.filter(({ code }) => code === UNTESTED);
+  const stopped = deferred.filter(({ waitsFor }) => waitsFor === "untested");
   return [...Map.groupBy([...excused, ...stopped.map(({ site }) => site)], troubleAt)]
     .toSorted(([, a], [, b]) => b.length - a.length)
     .slice(0, MAX_TROUBLES)

@@ -55,7 +55,7 @@ function viewWith(
 ): RunView {
   const { members } = fleet;
   const { run, openWave, verbs, preview, blockers } = snapshot;
-  const noteOf: NoteOf = isFinal(run) ? () => ({}) : siteNotes(run.target.bundle, fleet);
+  const noteOf: NoteOf = isFinal(run) ? () => ({}) : siteNotes(run, fleet);
   const outlook = withNotes(snapshot, noteOf);
   const running = fleet.accounts.sitesOf(run.target.bundle, run.target.digest).filter(({ id }) => run.sites.has(id));
   const waves = wavesOf(snapshot, noteOf, running);

@@ -1,22 +1,28 @@
 import type { Failure, SiteNote, SiteSample } from "../../../shared/contract/api/run-status.ts";
 import { isHealthy, isReportOf } from "../../../shared/contract/messages/report.ts";
-import { suspensionsOf } from "../../../shared/contract/messages/suspension.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { isUnhealthy } from "../../fleet/bundle-health.ts";
-import { holdOfBundle, holdReason, itemOf } from "../../rollout/facts/evidence.ts";
+import { itemOf } from "../../rollout/facts/evidence.ts";
 import type { RunOutlook } from "../../rollout/model/outlook.ts";
+import type { Run } from "../../rollout/model/run.ts";
 import { isPause } from "../../rollout/status/reasons.ts";
+import { rowOfWait } from "../../rollout/status/site-waits.ts";
 import type { FleetFacts } from "./run-summary.ts";
 
 /** Returns details about a site in a run that people need to know, but that no gate depends on. */
 export type NoteOf = (site: Pick<Failure, "site" | "outcome">) => { note?: SiteNote; node?: string };
 
-export function siteNotes(bundle: string, { members, healthOf }: Pick<FleetFacts, "members" | "healthOf">): NoteOf {
+export function siteNotes(
+  { sites, target: { bundle } }: Run,
+  { members, healthOf }: Pick<FleetFacts, "members" | "healthOf">,
+): NoteOf {
   const isTrue = (note: SiteNote, applies: boolean) => (applies ? { note } : {});
   return ({ site: id, outcome }) => {
     // Most sites of a run have one of these two outcomes, which have no notes.
     const member = outcome === "pending" || outcome === "succeeded" ? undefined : members.get(id);
     if (member === undefined) return {};
+    const wait = rowOfWait(sites.get(id) ?? {});
+    if (wait !== undefined && "note" in wait) return { note: wait.note };
     const { site } = member;
     // After a restart the hub has no presence of a site that stays away, but its state is offline.
     const isOffline = (): boolean => site.presence === "offline" || healthOf(id) === "offline";
@@ -25,9 +31,6 @@ export function siteNotes(bundle: string, { members, healthOf }: Pick<FleetFacts
     switch (outcome) {
       case "ineligible":
         return isTrue("drive", site.report?.imported === true);
-      case "held":
-        if (site.report?.body.owner !== undefined && holdOfBundle(site, bundle) === null) return { note: "owner" };
-        return isTrue("suspended", holdReason(site) === null && suspensionsOf(site.report?.body, bundle).length > 0);
       case "notified":
       case "preparing":
         return isTrue("disconnected", isOffline() || site.heardAt === 0);

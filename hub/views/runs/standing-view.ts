@@ -1,6 +1,7 @@
 import type { RolloutView } from "../../../shared/contract/api/fleet.ts";
 import type { RolloutWarning, RolloutWarningCode, StandingView } from "../../../shared/contract/api/standing.ts";
 import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import type { BehindReason } from "../../../shared/texts/behind-reasons.ts";
 import { command } from "../../../shared/texts/behind-reasons.ts";
 import { formatCount, releaseName, targetName } from "../../../shared/texts/labels.ts";
 import { revertCommand } from "../../../shared/texts/revert-advice.ts";
@@ -12,7 +13,7 @@ import { isStopped } from "../../rollout/model/run.ts";
 import { runNumber } from "../../rollout/model/run-id.ts";
 import { revertFactsOf } from "../../rollout/status/revert-facts.ts";
 import { aboutSites, finishSentences, joinSentences, type Sentence } from "../../rollout/status/sentences.ts";
-import type { BehindReason, Standing } from "../../rollout/status/standing.ts";
+import type { Standing } from "../../rollout/status/standing.ts";
 import { siteExplanation } from "../failures/failure-reasons.ts";
 import type { Snapshot } from "../snapshot.ts";
 import { waitingVersions } from "./promotion-view.ts";

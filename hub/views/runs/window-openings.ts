@@ -5,7 +5,6 @@ import { validCron } from "../../../shared/waves/start-times.ts";
 import { timeZoneOf, ZONE_LABEL } from "../../../shared/waves/time-zone.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { isFinal, type Run } from "../../rollout/model/run.ts";
-import { waitsForWindow } from "../../rollout/status/site-texts.ts";
 
 /** Returns the timestamp at which the next window opens for a site, or null if none ever does. */
 export type OpensAt = (labels: Labels) => string | null;
@@ -32,7 +31,7 @@ export function nextOpening(run: Run, members: ReadonlyMap<string, FleetMember>,
   const opensAt = windowOpenings(run.spec.windows, now);
   let first: string | null = null;
   for (const [site, progress] of run.sites) {
-    const time = waitsForWindow(progress) ? opensAt(members.get(site)?.labels ?? {}) : null;
+    const time = progress.waitsFor === "window" ? opensAt(members.get(site)?.labels ?? {}) : null;
     if (time !== null && (first === null || time < first)) first = time;
   }
   return first;

@@ -3,6 +3,7 @@ import { shortenDigest } from "../../../shared/contract/documents/schema-types.t
 import { type Lag, lagAdvice } from "../../../shared/findings/behind-causes.ts";
 import { detailOf, type Finding } from "../../../shared/findings/causes.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import type { BehindReason } from "../../../shared/texts/behind-reasons.ts";
 import { ineligibleReason } from "../../../shared/waves/eligibility.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
@@ -11,7 +12,7 @@ import type { FleetMember } from "../../fleet/site.ts";
 import { offlineSince } from "../../fleet/trouble-record.ts";
 import { holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
-import type { BehindReason, Standing } from "../../rollout/status/standing.ts";
+import type { Standing } from "../../rollout/status/standing.ts";
 import type { KnownVersions } from "../bundles/known-versions.ts";
 import { siteExplanation } from "../failures/failure-reasons.ts";
 import { type OpensAt, windowOpenings } from "../runs/window-openings.ts";
@@ -80,16 +81,19 @@ export function missingBundle(member: FleetMember, rollout: LaggingRollout): Fin
   return hasIt ? null : { ...lag, cause: lagAdvice(lag) === undefined ? "first-version" : "missing" };
 }
 
+/** With these reasons, the site has an assignment, which it cannot follow while it is offline. */
+const ASSIGNED: ReadonlySet<BehindReason> = new Set(["updating", "takeover", "rolling-back", "step"]);
+
 /** Returns null if the site is not behind in this rollout. */
 export function lagOf(member: FleetMember, lagging: LaggingRollout): LagFinding | null {
   const behind = lagging.behind.get(member.id);
   if (behind === undefined) return null;
   const { rollout, bundle, candidate } = lagging;
   const wanted = wantedVersion(member, behind.reason, lagging);
-  const isMoving = behind.reason === "updating" || behind.reason === "rolling-back" || behind.reason === "step";
   const isOffline = member.site.presence === "offline" || lagging.connected?.has(member.id) === false;
   const awaitsTurn = behind.reason === "candidate" || behind.reason === "window" || behind.reason === "pace";
-  const reason = (isMoving && isOffline) || (awaitsTurn && lagging.isOverdue(member)) ? "offline" : behind.reason;
+  const reason =
+    (ASSIGNED.has(behind.reason) && isOffline) || (awaitsTurn && lagging.isOverdue(member)) ? "offline" : behind.reason;
   const mayHaveFailed = wanted !== undefined && (reason === "failed" || reason === "not-ready");
   const words = behind.why ?? (mayHaveFailed ? siteExplanation(member, bundle, shortenDigest(wanted.digest)) : null);
   const isBelowFloor = reason === "ahead" && wanted && ineligibleReason(member, wanted)?.code === "floor";
@@ -117,7 +121,8 @@ function wantedVersion(
 ): Target | undefined {
   const sent = ownValue(assigned, bundle);
   const isSent = sent !== undefined && candidate !== null && versionKey(sent) === versionKey(candidate.target);
-  const isCandidate = reason === "no-stable" || (isSent && (reason === "updating" || reason === "failed"));
+  const isCandidate =
+    reason === "no-stable" || (isSent && (reason === "updating" || reason === "takeover" || reason === "failed"));
   return (isCandidate ? candidate : (stable ?? candidate))?.target;
 }
 

@@ -12,10 +12,10 @@ import {
   usualVersions,
 } from "../../../shared/findings/status/unusual-bundles.ts";
 import { versionsWithImage } from "../../../shared/image-search.ts";
+import type { BehindReason } from "../../../shared/texts/behind-reasons.ts";
 import { reasonByAssignment } from "../../../shared/texts/site-reason.ts";
 import type { SiteConnection } from "../../broker/bus.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import type { BehindReason } from "../../rollout/status/standing.ts";
 import { bundleList } from "../bundles/bundle-details.ts";
 import type { KnownVersions } from "../bundles/known-versions.ts";
 import { digestsWith, getsOtherValuesOnResume, outdatedReason } from "../bundles/version-traits.ts";

@@ -7,7 +7,6 @@ import { hasNotStarted, resultText } from "../../../shared/texts/code-text.ts";
 import { targetName } from "../../../shared/texts/labels.ts";
 import { revertCommand } from "../../../shared/texts/revert-advice.ts";
 import {
-  describePin,
   REASON_IN_RUN,
   reasonAtLastVisit,
   reasonByAssignment,
@@ -18,18 +17,16 @@ import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { isSuspended, itemOf, siteState } from "../../rollout/facts/evidence.ts";
 import { historyOf, stopsOf } from "../../rollout/facts/history.ts";
-import { guardsOwnValues } from "../../rollout/model/own-values.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
 import type { Run } from "../../rollout/model/run.ts";
 import { rolloutOf } from "../../rollout/model/run-id.ts";
-import { type SiteProgress, UNTESTED } from "../../rollout/model/site-progress.ts";
 import { describePause, isPause } from "../../rollout/status/reasons.ts";
 import { revertFactsOf } from "../../rollout/status/revert-facts.ts";
 import { type DescribedRun, statusSentences } from "../../rollout/status/run-status.ts";
 import { joinSentences } from "../../rollout/status/sentences.ts";
+import { rowOfWait } from "../../rollout/status/site-waits.ts";
 import { siteExplanation } from "../failures/failure-reasons.ts";
 import type { FleetContext } from "../findings/detector.ts";
-import { describeTakeover } from "../findings/takeover-words.ts";
 import { windowOpenings } from "../runs/window-openings.ts";
 import { allRuns, type Snapshot } from "../snapshot.ts";
 
@@ -72,8 +69,6 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
     }
     if (found === undefined || found.isRollback) return reasonByAssignment(bundle, site);
     const { run, openWave, status, excluded } = found;
-    if (isPinned(run.sites.get(site.id)))
-      return reasonByAssignment(bundle, site) ?? describePin(targetName(run.target), site);
     const digest = shortenDigest(run.target.digest);
     const progress = run.sites.get(site.id);
     const refusal = [bundle.failed, ...bundle.refused].find((entry) => entry?.digest === digest);
@@ -84,7 +79,7 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
     const isRefused = blocked?.reason === "ended" && progress?.outcome === "failed";
     const earlierRefusal = isRefused ? (siteExplanation(member, bundle.bundle, digest) ?? codeText) : null;
     const cause =
-      (guardsOwnValues(progress) ? describeTakeover(run.rollout, site.id, progress?.why) : progress?.why) ??
+      progress?.why ??
       refusal?.words ??
       earlierRefusal ??
       excluded.get(site.id) ??
@@ -98,21 +93,21 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
       bundle,
       site,
       version: keepsVersions(run) ? "its new site record" : targetName(run.target),
+      target: targetName(run.target),
       run: run.id,
+      rollout: run.rollout,
       wave,
       isOpen,
       status,
       cause,
+      why: progress?.why,
       hasStarted: progress === undefined || !hasNotStarted(progress),
-      isUntested:
-        progress?.outcome === "held"
-          ? isSameVersion(itemOf(member.site, bundle.bundle), run.target) &&
-            isSuspended(siteState(member, bundle.bundle))
-          : progress?.code === UNTESTED,
-      isSigned: progress?.why !== undefined,
-      opensAt: progress?.outcome === "deferred" ? found.opensAt(site.labels) : null,
+      isSuspendedWithVersion:
+        isSameVersion(itemOf(member.site, bundle.bundle), run.target) && isSuspended(siteState(member, bundle.bundle)),
+      opensAt: progress?.waitsFor === "window" ? found.opensAt(site.labels) : null,
     };
-    return REASON_IN_RUN[progress?.outcome ?? "ineligible"](facts);
+    const sentence = (progress && rowOfWait(progress)?.sentence) ?? REASON_IN_RUN[progress?.outcome ?? "ineligible"];
+    return sentence(facts);
   };
 }
 
@@ -139,10 +134,6 @@ export function revertedReasons(snapshot: Snapshot): (member: FleetMember, bundl
     );
     return staysOnReverted(stop.target.version, stop.run.id, revertible && revertCommand(revertFactsOf(revertible)));
   };
-}
-
-function isPinned(progress: SiteProgress | undefined): boolean {
-  return progress?.outcome === "ineligible" && progress.code === "rollback" && progress.notReady !== true;
 }
 
 /** Returns null unless the site is rolling back. If a site cannot roll back, its cause says so. */

@@ -148,6 +148,11 @@
     - rule: The site is no failure, however long it waits, and the run asks for an approval
       when: 3h pass, a accepts, b is blocked by takeover
       expect: { b is: deferred, north status: approval, north asks to approve: b, b may replace: nothing }
+    - rule: The site is behind because of the approval, and not because its update is slow
+      expect: { b is behind: takeover }
+    - rule: After the approval, the site is updating
+      when: approve north, b is blocked by takeover
+      expect: { b is behind: updating }
     - rule: The person who started the run may approve
       when: approve north
       expect: { b gets: v1, b may replace: its values, north asks to approve: nothing }

@@ -38,24 +38,62 @@ const STORIES: [events: string, expected: object][] = [
   ["2d pass, north names v2 canary, a commits, 1d pass, sites follow", { "b runs": "v2", "north is": "completed" }],
 ];
 
-test("a new reason takes three files, keeps the version from the sites, and reaches released programs as a known kind", () => {
+/** Returns a copy of the source, in which the three steps under this heading are done. */
+function afterSteps(heading: string): string {
   const cwd = temporaryFile("source");
   for (const path of ["agent", "cli", "hub", "shared", "test", "package.json", "tsconfig.json"])
     cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
   symlinkSync(join(ROOT, "node_modules"), join(cwd, "node_modules"));
-  const steps = [...readFileSync(join(ROOT, "CONTRIBUTING.md"), "utf8").matchAll(STEP)];
+  const sections = readFileSync(join(ROOT, "CONTRIBUTING.md"), "utf8").split("\n## ");
+  const steps = [...(sections.find((section) => section.startsWith(heading)) ?? "").matchAll(STEP)];
   expect(steps).toHaveLength(3);
   for (const [, name, file = "", code] of steps) {
-    const opening = new RegExp(`^.*(?:const|interface) ${name}\\b.*\n`, "m");
-    writeFileSync(join(cwd, file), readFileSync(join(cwd, file), "utf8").replace(opening, `$&${code}`));
+    const opening = new RegExp(`^.*(?:const|interface|type|function) ${name}\\b.*\n`, "m");
+    const text = readFileSync(join(cwd, file), "utf8");
+    writeFileSync(
+      join(cwd, file),
+      text.replace(opening, (line) => `${line}${code}`),
+    );
   }
   const files = ["hub/views/runs/run-view.ts", "hub/rollout/step.ts"];
   writeFileSync(join(cwd, "check.json"), JSON.stringify({ extends: "./tsconfig.json", include: files }));
   const types = spawnSync(join(ROOT, "node_modules/.bin/tsc"), ["-p", "check.json"], { cwd, encoding: "utf8" });
   expect([types.stdout, types.status]).toEqual(["", 0]);
+  return cwd;
+}
 
-  const events = JSON.stringify(STORIES.map(([each]) => each));
-  const played = spawnSync(process.execPath, ["--input-type=module", "-e", PLAY, events], { cwd, encoding: "utf8" });
+function play(cwd: string, script: string, ...args: string[]): unknown {
+  const played = spawnSync(process.execPath, ["--input-type=module", "-e", script, ...args], { cwd, encoding: "utf8" });
   expect(played.stderr).toBe("");
-  expect(JSON.parse(played.stdout)).toMatchObject(STORIES.map(([, expected]) => expected));
+  return JSON.parse(played.stdout);
+}
+
+test("a new reason of a run takes three files, keeps the version from the sites, and has a known label", () => {
+  const cwd = afterSteps("Add a reason why a run waits");
+  const events = JSON.stringify(STORIES.map(([each]) => each));
+  expect(play(cwd, PLAY, events)).toMatchObject(STORIES.map(([, expected]) => expected));
+});
+
+const PLAY_METERED = `
+import { fleetView } from "./hub/views/fleet/fleet-view.ts";
+import { siteList } from "./hub/views/sites/site-list.ts";
+import { fleetAfter } from "./test/hub/rollout/tables/events.ts";
+import { snapshotOf } from "./test/hub/views/sample.ts";
+import { step } from "./hub/rollout/step.ts";
+const { hub } = fleetAfter("a opens, north completes v1, the fleet is frozen, north names v2");
+const [member] = hub.fleet.values();
+const fleet = new Map([[member.id, { ...member, labels: { ...member.labels, link: "metered" } }]]);
+const facts = { ...hub.state(), members: fleet, fleetPauses: [] };
+const { now } = hub;
+const { runs } = step({ bundle: "pos", runs: [...facts.runs.values()], hub: facts, fleet, reconnecting: null, now });
+const snapshot = snapshotOf({ now, members: [...fleet.values()], runs: runs.map((run) => ({ ...run, openWave: 0, verbs: [] })) });
+const [site] = siteList(snapshot, new Map(), { selector: {}, waiting: false, limit: 1 }).sites;
+console.log(JSON.stringify({ site: site.bundles[0].why, run: fleetView(snapshot).runs.at(-1).words }));
+`;
+
+test("a new reason of a site takes three files, and is what people read about the site and its run", () => {
+  expect(play(afterSteps("Add a reason why a site waits"), PLAY_METERED)).toEqual({
+    site: "gets 1.2.0 when its link is no longer metered",
+    run: expect.stringMatching(/too few sites are available\..* a \(waiting for a cheaper link\) is deferred\./),
+  });
 });

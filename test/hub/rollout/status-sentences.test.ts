@@ -1,6 +1,12 @@
 import { describe, expect, it } from "vitest";
 import type { Completion, Rollback, RunOutlook, SiteSummary } from "../../../hub/rollout/model/outlook.ts";
-import { allOf, type NotCounted, type Reason, WHOLE_RUN } from "../../../hub/rollout/model/reason.ts";
+import {
+  allOf,
+  type DeferredSite,
+  type NotCounted,
+  type Reason,
+  WHOLE_RUN,
+} from "../../../hub/rollout/model/reason.ts";
 import type { Details } from "../../../hub/rollout/status/reason-row.ts";
 import type { Failure } from "../../../shared/contract/api/run-status.ts";
 import { adviceFor, byFile, byPerson, completed, failures, rollback, sentencesFor, updating } from "./outlook.ts";
@@ -21,7 +27,7 @@ const SICK: Failure = { site: "a", outcome: "verifying", code: null, note: "unhe
 const AWAY = sampleOf("offline", "a", "b");
 const V2: Partial<Details> = { version: "1.2.0" };
 
-const one = (site: Partial<Failure>) => ({
+const one = (site: Partial<DeferredSite>) => ({
   count: 1,
   first: [{ site: "a", outcome: "applying", code: null, ...site } as const],
 });
@@ -101,17 +107,17 @@ it.each<[string, RunOutlook | Reason, RegExp, Partial<Details>?]>([
   ],
   [
     "a wait for another update is named",
-    { ...MOVING, absent: absent({ deferred: one({ code: "busy" }) }) },
+    { ...MOVING, absent: absent({ deferred: one({ waitsFor: "step" }) }) },
     /another update/,
   ],
   [
     "a wait for a window is named",
-    { ...QUORUM, absent: absent({ deferred: sampleOf("deferred", "a") }) },
+    { ...QUORUM, absent: absent({ deferred: one({ waitsFor: "window" }) }) },
     /wait for their window/,
   ],
   [
     "a signed delay is no window",
-    { ...QUORUM, absent: absent({ deferred: one({ outcome: "deferred", code: "rushed" }) }) },
+    { ...QUORUM, absent: absent({ deferred: one({ waitsFor: "signed-delay" }) }) },
     /too few/,
   ],
   ["an unhealthy site is not called healthy", MOVING, /is updated, and the gate/, { hasOtherTrouble: true }],

@@ -9,6 +9,8 @@ import { memberOf, runOf, specOf } from "./samples.ts";
 
 type Marks = Partial<SiteProgress>;
 
+const IN_WINDOW: Marks = { outcome: "deferred", waitsFor: "window" };
+
 const EXCUSABLE: Marks = { outcome: "reverted", isExcusable: true };
 const BROKEN: Marks = { outcome: "verifying", isBroken: true };
 
@@ -29,7 +31,7 @@ it.each<[string, number, Marks[], number]>([
   ["a tenth of a wave is excused", 20, [EXCUSABLE, EXCUSABLE, EXCUSABLE], 2],
   ["sites that never count do not add to that tenth", 20, [EXCUSABLE, EXCUSABLE, { outcome: "skipped" }], 1],
   ["a site that a person has waived needs no excuse", 4, [{ ...EXCUSABLE, isWaived: true }], 0],
-  ["a site that waits for its retry is not excused", 4, [{ outcome: "deferred", retriedAt: 1 }], 0],
+  ["a site that waits for its retry is not excused", 4, [{ ...IN_WINDOW, retriedAt: 1 }], 0],
 ])("%s", (_, size, marks, excused) => {
   expect(waveSites(0, waveOf(size, marks).counts).excused).toHaveLength(excused);
 });
@@ -42,9 +44,13 @@ it.each<[string, Marks, number]>([
 });
 
 it.each<[string, Marks, number]>([
-  ["a failed site still counts while its retry waits for the window", { outcome: "deferred", retriedAt: 1 }, 1],
-  ["it does not while its retry waits for another bundle", { outcome: "deferred", retriedAt: 1, code: "requires" }, 0],
-  ["a site that waits for its first try does not count", { outcome: "deferred" }, 0],
+  ["a failed site still counts while its retry waits for the window", { ...IN_WINDOW, retriedAt: 1 }, 1],
+  [
+    "it does not while its retry waits for another bundle",
+    { outcome: "deferred", waitsFor: "required-bundle", retriedAt: 1 },
+    0,
+  ],
+  ["a site that waits for its first try does not count", IN_WINDOW, 0],
 ])("%s", (_, marks, counted) => {
   expect(waveSites(0, waveOf(4, [marks]).counts).awaitingRetry).toBe(counted);
 });
@@ -83,6 +89,6 @@ it.each<[string, Marks, number]>([
 });
 
 it("a waived site does not wait for its retry", () => {
-  const waived: Marks = { outcome: "deferred", retriedAt: 1, isWaived: true };
+  const waived: Marks = { ...IN_WINDOW, retriedAt: 1, isWaived: true };
   expect(waveSites(0, waveOf(4, [waived]).counts).awaitingRetry).toBe(0);
 });

@@ -62,6 +62,24 @@ describe.each(RELEASES)("the database of %s", (release) => {
   });
 });
 
+it.each<[stored: object, waitsFor: string | undefined]>([
+  [{ outcome: "deferred", code: null }, "window"],
+  [{ outcome: "deferred", code: "policy", why: "its takeover needs an approval" }, "takeover"],
+  [{ outcome: "deferred", code: "claimed", why: "another bundle has one of its objects" }, "conflict"],
+  [{ outcome: "deferred", code: "claimed" }, "other-bundle"],
+  [{ outcome: "deferred", code: "not-found", why: 'the check says "code":null' }, "untested"],
+  [{ outcome: "ineligible", code: "rollback" }, "pinned"],
+  [{ outcome: "ineligible", code: "rollback", notReady: true }, undefined],
+  [{ outcome: "failed", code: "requires" }, undefined],
+])("a site that 0.13.0 has stored as %j waits for %s", async (stored, waitsFor) => {
+  const file = storedDatabase("0.13.0");
+  const [id] = column(file, "SELECT run FROM run_sites LIMIT 1") as string[];
+  const progress = { wave: 0, since: 5, assignedAt: null, dueAt: null, ...stored };
+  inFile(file, (database) => database.prepare("UPDATE run_sites SET body = ?").run(JSON.stringify(progress)));
+  const run = await inStore(file, (store) => store.run(id as string));
+  expect(run?.sites[0]?.[1]).toEqual({ ...progress, waitsFor });
+});
+
 describe("a migration", () => {
   it("changes nothing if it fails at its end, and succeeds the next time", async () => {
     const [file, undisturbed] = [storedDatabase("0.4.0"), storedDatabase("0.4.0")];

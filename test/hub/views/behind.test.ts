@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import type { BehindReason } from "../../../hub/rollout/status/standing.ts";
 import { fleetChange } from "../../../hub/views/fleet/fleet-change.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
 import { SiteViews } from "../../../hub/views/sites/site-views.ts";
 import { fleetView as fleetSchema } from "../../../shared/contract/api/fleet.ts";
+import type { BehindReason } from "../../../shared/texts/behind-reasons.ts";
 import { siteOf, snapshotOf, standingOf } from "./sample.ts";
 import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";
 import { attentionOf } from "./shown.ts";
@@ -128,6 +128,7 @@ test.each<BehindReason>([
   "step-failed",
   "no-step",
   "held",
+  "takeover",
   "restore",
   "upgrade",
   "failed",

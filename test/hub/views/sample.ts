@@ -6,12 +6,13 @@ import { type Phase, type Run, UNTOUCHED } from "../../../hub/rollout/model/run.
 import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { availableVerbs } from "../../../hub/rollout/requests/verb-rules.ts";
 import { isPause, reasonOf } from "../../../hub/rollout/status/reasons.ts";
-import type { BehindReason, Standing } from "../../../hub/rollout/status/standing.ts";
+import type { Standing } from "../../../hub/rollout/status/standing.ts";
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";
 import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { BlockedVersion } from "../../../shared/contract/messages/blocked.ts";
 import type { ReportItem } from "../../../shared/contract/messages/report.ts";
+import type { BehindReason } from "../../../shared/texts/behind-reasons.ts";
 import { rootDocument } from "../../support/fleet.ts";
 import { completed } from "../rollout/outlook.ts";
 import { memberOf, reportOf, specOf, targetOf } from "../rollout/samples.ts";
