@@ -14,13 +14,24 @@ import { combineErrors } from "./error-list.ts";
 export const HARM_KINDS = [
   "always-pull",
   "blocked-helm-release",
+  "cluster-lookup",
   "cut-link",
+  "ignored-file",
+  "immutable-field",
   "install-job",
+  "install-object",
   "loss",
   "lost-address",
+  "missing-api",
+  "missing-image",
   "missing-platform",
+  "missing-value",
+  "newer-agent",
+  "old-agents",
   "overwritten-object",
   "private-key",
+  "removal",
+  "repeated-failure",
   "returning-key",
   "reverted",
   "skipped-migration",
@@ -45,6 +56,8 @@ export interface Harm {
    * which stays in bundle.yaml excuses no later one. It must be the same in each run of a command.
    */
   details?: Json;
+  /** A later version does the same harm only if it adds nothing to this list. */
+  parts?: readonly string[];
   /** Says what would happen at the sites. */
   message: string;
   /** Says how to avoid the harm. */
@@ -78,8 +91,8 @@ export function unaccepted(harms: readonly Harm[], { names }: Acceptance): Harm[
 }
 
 /** Returns the error `policy`, which says how to avoid the harm and how to accept it. */
-export function refusalOf(harm: Harm, acceptance: Acceptance): AppError {
-  const option = `\`--accept ${nameOfHarm(harm)}\``;
+export function refusalOf(harm: Harm, acceptance: Acceptance, name: string = nameOfHarm(harm)): AppError {
+  const option = `\`--accept ${name}\``;
   const overrule =
     acceptance.file === undefined
       ? `If you accept this, add ${option}`
