@@ -272,7 +272,14 @@ export interface VersionMarks {
   floor: VersionOrder;
 }
 
-export interface BundleState {
+/**
+ * The part that declares a field says how long the field lasts, and `target/field-lifetimes.ts` has
+ * the details. The stored JSON is flat, because the previous agent must be able to read it.
+ */
+export interface BundleState extends BundleVersions, ThisUpdate, LastingMemory {}
+
+/** Each transition in `target/bundle-state.ts` sets these fields itself. */
+export interface BundleVersions {
   bundle: string;
   /** The revision that is applied to the cluster. */
   running: Revision;
@@ -294,6 +301,10 @@ export interface BundleState {
   past?: readonly Pick<Revision, "digest" | "pair" | "record">[];
   /** A failed revision starts again only if an assignment sets `retry`. */
   failed: readonly FailedRevision[];
+}
+
+/** The next update starts without these fields. */
+export interface ThisUpdate {
   /**
    * This is true if the last update was an upgrade. Only an upgrade runs all Jobs and may complete
    * irreversible phases.
@@ -306,8 +317,6 @@ export interface BundleState {
    * Jobs are deleted, and after a rollback.
    */
   jobs?: readonly JobRecord[];
-  /** The last irreversible phase that has taken effect since the site last committed a version. */
-  passed?: IrreversiblePhase;
   /** The irreversible phase of a Job that has started, and may still succeed. */
   open?: IrreversiblePhase;
   /**
@@ -324,6 +333,19 @@ export interface BundleState {
   canUndo?: true;
   /** The first version has failed after it took objects over, so the site gives them back. */
   givesBack?: true;
+  /**
+   * The volume claims that StatefulSets and Helm releases have had since the update began, by their
+   * UIDs.
+   */
+  claims?: Readonly<Record<string, ObjectRef>>;
+  /** The revision under which a volume claim was lost. The next update clears this field. */
+  lostClaim?: Pick<Revision, "digest" | "values">;
+}
+
+/** The next update takes these fields over. */
+export interface LastingMemory {
+  /** The last irreversible phase that has taken effect since the site last committed a version. */
+  passed?: IrreversiblePhase;
   /** The last objects that the site has deleted, the oldest first. */
   pruned?: readonly DeletedObject[];
   /** The `caBundle` fields that other clients have filled in, by object and webhook. */
@@ -344,13 +366,6 @@ export interface BundleState {
   helmRevisions?: Readonly<Record<string, string>>;
   /** The objects that the site has recreated to change an immutable field, by `identityOf`. */
   recreated?: readonly string[];
-  /**
-   * The volume claims that StatefulSets and Helm releases have had since the update began, by their
-   * UIDs.
-   */
-  claims?: Readonly<Record<string, ObjectRef>>;
-  /** The revision under which a volume claim was lost. The next update clears this field. */
-  lostClaim?: Pick<Revision, "digest" | "values">;
   /**
    * What the committed versions have lost, and what has not come back since. The newest is first.
    */

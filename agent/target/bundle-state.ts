@@ -1,7 +1,8 @@
 import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import { copyOf } from "../plan/object-history.ts";
-import type { BundleState, FailedRevision, FailureCause, Revision } from "../store/store.ts";
+import type { BundleState, BundleVersions, FailedRevision, FailureCause, Revision } from "../store/store.ts";
+import { memoryForNextUpdate, withoutFieldsEndedByCommit } from "./field-lifetimes.ts";
 import { jobRecordsAtStart } from "./job-records.ts";
 
 /**
@@ -54,30 +55,25 @@ export function startUpdate(
   { state: running, run, up }: { state: Revision; run: string; up: boolean },
   since: string,
 ): BundleState {
-  const { committed = null, previous = null, earlier, passed, pruned, caBundles, stoppedPods } = before ?? {};
-  const failed = (before?.failed ?? []).map((revision) =>
-    isSameRevision(running, revision) ? { ...revision, retried: run } : revision,
-  );
-  const jobs = jobRecordsAtStart(before, running, up);
-  const kept = {
-    ...(earlier && { earlier }),
-    ...(before?.past && { past: before.past }),
-    ...(passed && { passed }),
-    ...(pruned && { pruned }),
-    ...(caBundles && { caBundles }),
-    ...(stoppedPods && { stoppedPods }),
-    ...(before?.replicasBefore && { replicasBefore: before.replicasBefore }),
-    ...(before?.takeovers && { takeovers: before.takeovers }),
-    ...(before?.siteKeys && { siteKeys: before.siteKeys }),
-    ...(before?.helmRevisions && { helmRevisions: before.helmRevisions }),
-    ...(before?.recreated && { recreated: before.recreated }),
-    ...(before?.losses && { losses: before.losses }),
-    ...(before?.admitted && { admitted: before.admitted }),
-    ...(before?.working && { working: before.working }),
-    ...(before?.newReleases && before.state !== "committed" && { newReleases: before.newReleases }),
+  const started: BundleState = {
+    ...versionsAtStart(before, { bundle, running, state: "applying", since }, run),
+    ...(before && memoryForNextUpdate(before)),
+    ...jobRecordsAtStart(before, running, up),
   };
-  const revert = !up && before !== null && isPrevious(running, before) && { isRevert: true as const };
-  return { bundle, running, state: "applying", since, committed, previous, failed, ...jobs, ...kept, ...revert };
+  return !up && before !== null && isPrevious(running, before) ? { ...started, isRevert: true } : started;
+}
+
+function versionsAtStart(
+  before: BundleState | null,
+  update: Pick<BundleVersions, "bundle" | "running" | "state" | "since">,
+  run: string,
+): BundleVersions {
+  if (before === null) return { ...update, committed: null, previous: null, failed: [] };
+  const { committed, previous, earlier, past } = before;
+  const failed = before.failed.map((revision) =>
+    isSameRevision(update.running, revision) ? { ...revision, retried: run } : revision,
+  );
+  return { ...update, committed, previous, failed, ...(earlier && { earlier }), ...(past && { past }) };
 }
 
 /**
@@ -107,7 +103,7 @@ export function passIrreversiblePhase(before: BundleState, phase: string): Bundl
 
 /** Call this when the running revision has been healthy for long enough. */
 export function commit(before: BundleState, since: string): BundleState {
-  const { passed: _, open: _open, spentMs: _spent, awaitsHub: _hub, canUndo: _undo, ...rest } = before;
+  const rest = withoutFieldsEndedByCommit(before);
   const { running, committed } = before;
   if (before.state === "reverting") return { ...rest, state: "reverted", since };
   const failed = before.failed.filter((revision) => !isSameRevision(running, revision)).map(withoutCause);
@@ -141,7 +137,7 @@ function previousVersion({ committed, previous, earlier }: BundleState): Revisio
  */
 export function giveUp(state: BundleState, reason: GiveUpReason, since: string): BundleState {
   const { spentMs: _, ...before } = state;
-  const { running, committed, passed } = before;
+  const { running, committed, passed: irreversiblePhase } = before;
   // A rollback that fails has no other target. The site keeps trying, and the committed revision
   // does not count as failed.
   const isCommitted = committed !== null && isSameRevision(committed, running);
@@ -149,7 +145,7 @@ export function giveUp(state: BundleState, reason: GiveUpReason, since: string):
   if (isCommitted || before.state === "reverting" || before.state === "reverted")
     return { ...before, state: "stuck", since };
   const failed = withFailure(before, reason);
-  if (reason.needsPerson || reason.awaitedJob !== undefined || passed !== undefined)
+  if (reason.needsPerson || reason.awaitedJob !== undefined || irreversiblePhase !== undefined)
     return { ...before, state: "stuck", since, failed };
   if (committed === null)
     return { ...before, state: "failed", since, failed, ...(mayGiveBack(before) && { givesBack: true }) };

@@ -19,6 +19,37 @@ function summary(state: BundleState): string {
   return `${state.state} ${state.running.version}, committed ${name(state.committed)}, previous ${name(state.previous)}, failed ${failed}`;
 }
 
+describe("the fields of a bundle's state", () => {
+  const phase = { version: "1.0.0", pair: version("v1").pair, phase: "migrate" };
+  const untilCommit = { open: phase, spentMs: 5, awaitsHub: true, canUndo: true } as const;
+  const untilNextUpdate = { givesBack: true, claims: {}, lostClaim: { digest: "d", values: "" } } as const;
+  const lasting = { pruned: [], siteKeys: { prices: ["vat"] }, replicasBefore: { till: 2 }, recreated: ["till"] };
+  const untilCommitted = { passed: phase, newReleases: ["db"] };
+  const busy: BundleState = {
+    ...start(null, "v1"),
+    ...untilCommit,
+    ...untilNextUpdate,
+    ...lasting,
+    ...untilCommitted,
+  };
+  const extrasOf = (state: BundleState) => Object.keys(state).filter((field) => !(field in start(null, "v1")));
+  const namesOf = (...parts: object[]) => new Set(parts.flatMap((part) => Object.keys(part)));
+
+  it("an update that interrupts another one keeps only the site's memory", () => {
+    const next = start(busy, "v2");
+    expect(new Set(extrasOf(next))).toEqual(namesOf(lasting, untilCommitted));
+    expect(next).toMatchObject({ ...lasting, ...untilCommitted });
+  });
+
+  it("a commit ends what only an unfinished update needs", () => {
+    expect(new Set(extrasOf(commit(busy, SINCE)))).toEqual(namesOf(lasting, untilNextUpdate, { newReleases: [] }));
+  });
+
+  it("the releases of a committed version are no longer new in the next update", () => {
+    expect(new Set(extrasOf(start(commit(busy, SINCE), "v2")))).toEqual(namesOf(lasting));
+  });
+});
+
 describe("a site's way back", () => {
   const after = (...revisions: Revision[]) =>
     revisions.reduce<BundleState | null>(
