@@ -2,7 +2,7 @@ import { MAX_EVENT_TEXT, type NewEvent, type SiteEvent } from "../../shared/cont
 import { bytesOf } from "../../shared/database/rows.ts";
 import type { Database } from "../../shared/database/sqlite.ts";
 import { shortenMessage } from "../../shared/shorten-message.ts";
-import { limitOutbox, MAX_PENDING, type PendingEvent } from "./outbox-limit.ts";
+import { limitOutbox, MAX_PENDING, type PendingEvent, type StoredEvent } from "./outbox-limit.ts";
 import type { AgentStore, Counters } from "./store.ts";
 
 const COUNTERS = "SELECT report, report_acked AS reportAcked, event, event_acked AS eventAcked FROM counters";
@@ -11,6 +11,9 @@ const OLDEST = "SELECT id, number, body FROM outbox ORDER BY id LIMIT ?";
 const COUNT_UNNUMBERED = "SELECT count(*) AS count FROM outbox WHERE number IS NULL";
 const COUNT_ALL = "SELECT count(*) AS count FROM outbox";
 const UNNUMBERED = "SELECT id, body FROM outbox WHERE number IS NULL ORDER BY id";
+/** Agents before 0.14.0 wrote the number of dropped events only at the start of this text. */
+const MIGRATE_DROPPED = `UPDATE outbox SET body = json_set(body, '$.dropped', CAST(body ->> 'words' AS INTEGER))
+  WHERE body LIKE '% older events were dropped: no hub had confirmed them%' AND body ->> 'dropped' IS NULL`;
 
 /** Stores the numbers of reports, and the events that wait for a hub to confirm them. */
 export function outboxStore(database: Database) {
@@ -66,6 +69,7 @@ export function outboxStore(database: Database) {
           run("INSERT INTO outbox (body) VALUES (?)", JSON.stringify(withShortText(event)));
         events.forEach(add);
         if (count(COUNT_UNNUMBERED) <= MAX_PENDING) return;
+        run(MIGRATE_DROPPED);
         const surplus = limitOutbox(all<{ id: number; body: string }>(UNNUMBERED).map(pendingEvent));
         if (surplus === null) return;
         for (const id of surplus.drop) run("DELETE FROM outbox WHERE id = ?", id);
@@ -82,7 +86,7 @@ export function outboxStore(database: Database) {
             last += 1;
             run("UPDATE outbox SET number = ? WHERE id = ?", last, id);
           }
-          const event: NewEvent = JSON.parse(body);
+          const { dropped: _, ...event }: StoredEvent = JSON.parse(body);
           return Object.assign(event, { number: number ?? last });
         });
         run("UPDATE counters SET event = ? WHERE event < ?", last, last);

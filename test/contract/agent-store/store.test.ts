@@ -323,6 +323,16 @@ describe("counters and events", () => {
     },
   );
 
+  it("keeps counting the events that an earlier agent has dropped, and sends only the text", () => {
+    const at = "2026-11-02T08:00:00Z";
+    const words = "700 older events were dropped: no hub had confirmed them, and no more than a thousand wait";
+    store.addEvents([{ at, kind: "refused", code: "storage", words }]);
+    store.addEvents(Array.from({ length: 1_000 }, () => ({ at, kind: "refused", code: "threshold" })));
+    expect(store.nextEventBatch(5_000).filter(({ code }) => code === "storage")).toEqual([
+      { at, kind: "refused", code: "storage", words: words.replace("700", "799"), number: 902 },
+    ]);
+  });
+
   it("gives events new numbers where the hub knows higher ones", () => {
     store.addEvents([event("a"), event("b")]);
     store.nextEventBatch(9);
