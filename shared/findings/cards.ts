@@ -37,12 +37,17 @@ export function allFindings({ findings, sites }: Pick<FleetView, "findings" | "s
 }
 
 /** Returns the worst card first. What is normal is listed only under a card that explains it. */
-export function cardsOf(findings: readonly FindingView[], fleet: Overview, now: ReaderNow): Card[] {
+export function cardsOf(
+  findings: readonly FindingView[],
+  fleet: Overview,
+  now: ReaderNow,
+  wording: TitleWording = {},
+): Card[] {
   const keys = new Set(findings.filter(({ site }) => site === undefined).map(groupKey));
   const byParent = Map.groupBy(findings, ({ explainedBy = "" }) => (keys.has(explainedBy) ? explainedBy : null));
   const cardsUnder = (group: readonly FindingView[] = []): Card[] =>
     [...Map.groupBy(group, groupKey)]
-      .map(([key, same]) => cardOf(same, { explains: cardsUnder(byParent.get(key)), fleet, now }))
+      .map(([key, same]) => cardOf(same, { explains: cardsUnder(byParent.get(key)), ...wording, fleet, now }))
       .toSorted(byUrgency);
   return cardsUnder(byParent.get(null)?.filter((finding) => rowOf(finding).severity !== "normal"));
 }
@@ -55,7 +60,17 @@ function sitesUnder({ sites, explains }: Card): string[] {
   return [...new Set([...sites, ...explains.flatMap(sitesUnder)])];
 }
 
-interface CardContext {
+export interface TitleWording {
+  /** An alert may be read on a pager, so its title names a single site instead of counting it. */
+  namesSingleSite?: true;
+}
+
+/** For example: `4 sites`, `1 site`, or the id of that site. */
+export function sitesInTitle(sites: readonly string[], { namesSingleSite }: TitleWording): string {
+  return namesSingleSite && sites.length === 1 ? sites.join() : formatCount(sites.length, "site");
+}
+
+interface CardContext extends TitleWording {
   explains: Card[];
   fleet: Overview;
   now: ReaderNow;
@@ -81,7 +96,7 @@ export function cardOf(findings: readonly FindingView[], context: CardContext): 
     since,
     sites,
     explains: context.explains,
-    ...(sites.length === 0 ? fleetText(group, context) : siteText(group, sites.length, context.now)),
+    ...(sites.length === 0 ? fleetText(group, context) : siteText(group, sites, context)),
   };
 }
 
@@ -96,15 +111,20 @@ function fleetText(findings: readonly Found<unknown>[], { explains, fleet, now }
   return { title, because, lines: lines.map((line) => withLocalTimes(line, now)), next, steps };
 }
 
-function siteText(findings: readonly (Found<unknown> & FindingView)[], count: number, now: ReaderNow): Text {
+function siteText(
+  findings: readonly (Found<unknown> & FindingView)[],
+  ids: readonly string[],
+  context: CardContext,
+): Text {
+  const count = ids.length;
   const first = findings[0] as Found<unknown> & FindingView;
   const row = siteRowOf(first);
-  const sites = formatCount(count, "site");
+  const sites = sitesInTitle(ids, context);
   const group: SiteGroup<unknown> = { findings, first, sites, either: (one, many) => (count === 1 ? one : many) };
   return {
     title: row.title(group),
     ...(row.differsBySite
-      ? { lines: detailLines(findings, now), linesNameSites: true }
+      ? { lines: detailLines(findings, context.now), linesNameSites: true }
       : { lines: linesOf(findings, count, ({ words }) => words) }),
     next: row.next?.(group),
     steps: row.steps?.(group) ?? [],

@@ -56,7 +56,7 @@ export type Found<Facts> = Omit<FindingView, "facts"> & { facts: Facts };
 export interface SiteGroup<Facts> {
   findings: readonly Found<Facts>[];
   first: Found<Facts>;
-  /** For example: `1 site` or `4 sites`. */
+  /** For example: `1 site` or `4 sites`. In an alert, a single site has its id here. */
   sites: string;
   /** Returns the first text for a single site, and the second for several sites. */
   either(one: string, many: string): string;

@@ -40,8 +40,8 @@ export function textsOf(
   return { cause, bundle, title: named(`${titleOf(entry)}${after}`), lines: lines.map(named), path: entryHref(entry) };
 }
 
-function titleOf({ title, because, sites: { count, first } }: Statement): string {
-  return `${count === 1 ? title.replace(/\b1 site\b/, first.join()) : title}${because ? `, ${because}` : ""}`;
+function titleOf({ title, because }: Statement): string {
+  return because ? `${title}, ${because}` : title;
 }
 
 /** The sites of a paused run get no alert of their own, so this one must name them. */

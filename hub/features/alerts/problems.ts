@@ -75,7 +75,7 @@ export function problemsOf(snapshot: Snapshot, refusals: Refusals, times: AlertT
   );
   const context: Context = { snapshot, fleet, times, names, sites };
   const refused = refusalsOf(refusals, context);
-  const entries = entriesOf(fleet.findings ?? [], fleet.sites, { fleet, now });
+  const entries = entriesOf(fleet.findings ?? [], fleet.sites, { fleet, now, namesSingleSite: true });
   const ofFleet = new Set([
     ...(fleet.findings ?? []).map((finding) => `${kindOf(finding)} ${subjectOf(finding, context)}`),
     ...refused.map(({ code }) => `refused ${code}`),

@@ -6,7 +6,7 @@ import { listFirst } from "../../list-first.ts";
 import { formatCount, releaseName } from "../../texts/labels.ts";
 import { revertCommand } from "../../texts/revert-advice.ts";
 import { isOrAre } from "../../texts/site-health.ts";
-import { type Card, cardOf, cardsOf } from "../cards.ts";
+import { type Card, cardOf, cardsOf, sitesInTitle } from "../cards.ts";
 import type { Step } from "../cause.ts";
 import { siteRowOf } from "../causes.ts";
 import { type Entry, type EntryContext, entryOf, siteEntry } from "./entry.ts";
@@ -36,7 +36,7 @@ export function entriesOf(
     own.filter((finding) => !broken.has(finding) && !finding.known),
     (finding) => (isSlowUpdate(finding) && finding.explainedBy === undefined ? "slow" : "others"),
   );
-  const cards = cardsOf([...ofFleet, ...others], context.fleet, null);
+  const cards = cardsOf([...ofFleet, ...others], context.fleet, null, context);
   const ofSites = Map.groupBy(
     cards.filter((card) => card.sites.length > 0),
     ({ cause }) => cause,
@@ -77,8 +77,7 @@ function slowUpdates(findings: readonly FindingView[], context: EntryContext): E
     return {
       key: `slow ${cause}`,
       severity: "warning",
-      title:
-        bundles > 1 ? `The updates of ${bundles} bundles take too long at ${formatCount(sites.length, "site")}` : title,
+      title: bundles > 1 ? `The updates of ${bundles} bundles take too long at ${sitesInTitle(sites, context)}` : title,
       ...(bundles > 1 && { bundle: undefined, rollout: undefined }),
       next: `To see what the update waits for, run \`skerry site show ${sites[0]}\`.`,
     };
@@ -155,7 +154,7 @@ function brokenSites(failures: readonly FindingView[], context: EntryContext): E
       ({ sites }) => ({
         key: BROKEN_SITES,
         bundle: undefined,
-        title: `Most bundles are unhealthy at ${formatCount(sites.length, "site")}`,
+        title: `Most bundles are unhealthy at ${sitesInTitle(sites, context)}`,
         next: `Look for a fault of the site itself with \`skerry site show ${sites[0]}\`.`,
       }),
     );
@@ -176,7 +175,7 @@ function entriesOfCause(cards: readonly Card[], context: EntryContext): Entry[] 
         key: cause,
         bundle: undefined,
         rollout: undefined,
-        title: `${formatCount(sites.length, "site")} ${isOrAre(sites.length)} behind in ${formatCount(new Set(findings.map(({ rollout }) => rollout)).size, "rollout")}`,
+        title: `${sitesInTitle(sites, context)} ${isOrAre(sites.length)} behind in ${formatCount(new Set(findings.map(({ rollout }) => rollout)).size, "rollout")}`,
       }),
     ),
   ];

@@ -5,7 +5,7 @@ import type { FleetView } from "../../contract/api/fleet.ts";
 import type { Period, Statement, StatusEntry } from "../../contract/api/status.ts";
 import { formatDuration } from "../../format-duration.ts";
 import { decisiveReason, excludedApprover } from "../../texts/verdict.ts";
-import { type Card, cardOf } from "../cards.ts";
+import { type Card, cardOf, type TitleWording } from "../cards.ts";
 import type { Overview, Step } from "../cause.ts";
 import { staysText } from "../site-causes.ts";
 
@@ -13,7 +13,7 @@ const NEW_MS = 86_400_000;
 const FIRST_SITES = 4;
 
 /** `now` is the time on the hub's clock, in ms. */
-export interface EntryContext {
+export interface EntryContext extends TitleWording {
   fleet: Overview & Pick<FleetView, "incidents">;
   now: number;
 }
@@ -54,7 +54,7 @@ export function siteEntry(
   rewrite: (card: Card) => Partial<StatusEntry> = () => ({}),
 ): Entry {
   const about = (some: readonly FindingView[]): Entry => {
-    const card = cardOf(some, { explains: [], fleet: context.fleet, now: null });
+    const card = cardOf(some, { ...context, explains: [], now: null });
     return { ...entryOf(card, context), ...rewrite(card) };
   };
   // The hub dates a finding within a minute, so a finding without a time is new.

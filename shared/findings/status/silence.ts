@@ -6,7 +6,7 @@ import type { StatusEntry } from "../../contract/api/status.ts";
 import { listFirst } from "../../list-first.ts";
 import { formatCount } from "../../texts/labels.ts";
 import { isOrAre } from "../../texts/site-health.ts";
-import { cardOf } from "../cards.ts";
+import { cardOf, sitesInTitle } from "../cards.ts";
 import type { Silence } from "../site-causes.ts";
 import { type Entry, type EntryContext, entryOf, siteEntry } from "./entry.ts";
 
@@ -182,13 +182,13 @@ function outageEntry({ sites, labels }: Outage, expected: readonly Site[], conte
   return siteEntry(
     sites.map(({ finding }) => finding),
     context,
-    ({ sites: { length } }) => ({
+    ({ sites: ids }) => ({
       key: OUTAGE,
       severity: isFault ? "error" : "warning",
       title:
         labels.length === 0
           ? "The whole fleet is offline"
-          : `${formatCount(length, "site")} with ${listFirst(labels, MAX_NAMES, labels.length, " or ")} ${isOrAre(length)} offline`,
+          : `${sitesInTitle(ids, context)} with ${listFirst(labels, MAX_NAMES, labels.length, " or ")} ${isOrAre(ids.length)} offline`,
       label: labels.length === 1 ? labels[0] : undefined,
       next: "Offline sites keep running what they have. Check their power, and their network path to the hub.",
     }),
@@ -204,10 +204,10 @@ function lateReturns(silent: readonly SilentSite[], expected: readonly Site[], c
   );
   if (findings.length === 0) return [];
   return [
-    siteEntry(findings, context, ({ sites: { length } }) => ({
+    siteEntry(findings, context, ({ sites }) => ({
       key: LATE_RETURN,
       severity: "warning",
-      title: `${formatCount(length, "site")} did not come back at the usual time`,
+      title: `${sitesInTitle(sites, context)} did not come back at the usual time`,
       next: "Check the power and the network there. If it is a holiday, mark the trouble as known.",
     })),
   ];
