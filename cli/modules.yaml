@@ -249,6 +249,7 @@ records:
 # The one list of checks that a version passes. They are pure, and `apply` reads their facts.
 checks:
   - agents.ts
+  - changed-values.ts
   - check-facts.ts
   - check-version.ts
   - differences.ts
@@ -263,20 +264,6 @@ checks:
   - site-content.ts
   - site-values.ts
   - version-to-check.ts
-
-# Change, build, sign, commit and push in one command. Its folders choose the version, and collect
-# signatures.
-release:
-  - cause-commits.ts
-  - checks/refused-values.ts
-  - describe-version.ts
-  - plan-release.ts
-  - revert-sources.ts
-  - review-release.ts
-  - run-release.ts
-  - sign-corrections.ts
-  - signatures/signed-before.ts
-  - versions/choose-version.ts
 
 # Check the keys of a person, and the settings of their Git.
 doctor:
@@ -310,12 +297,44 @@ secrets:
   - set-entry.ts
   - values-file.ts
 
-# Compare all files with what is published, for `skerry plan`, `apply` and `release`.
-apply:
-  - compare-fleet.ts
-  - comparison.ts
-  - fleet-files.ts
+# The planner of `skerry plan`, `apply` and `release`, which is pure. Its folders plan the documents,
+# choose the versions, and describe what changes at the sites.
+plan:
+  - choose-moves.ts
+  - deliver-records.ts
+  - describe/site-moves.ts
+  - documents/plan-documents.ts
+  - documents/record-values.ts
+  - documents/site-drafts.ts
+  - fleet-state.ts
+  - needed-keys.ts
+  - plan-fleet.ts
   - plan-text.ts
+  - plan.ts
+  - unlocked-sources.ts
+  - versions-to-read.ts
+  - versions/choose-versions.ts
+  - versions/earlier-digests.ts
+  - versions/file-moves.ts
+  - versions/rollout-text.ts
+  - versions/tracked-rollout.ts
+  - versions/version-numbers.ts
+
+# Build a folder with the root that it needs. Show, sign, commit and push its planned release.
+release:
+  - build-release.ts
+  - checks/refused-values.ts
+  - print-release.ts
+  - revert-sources.ts
+  - run-release.ts
+  - sign-corrections.ts
+  - signatures/signed-before.ts
+
+# Read the fleet for the planner, and execute its steps.
+apply:
+  - execute.ts
+  - plan-phases.ts
+  - reading.ts
   - release-folder.ts
 
 # Render a repository of Flux or Argo CD (`old`, `flux`, `argo`), and turn each application into a

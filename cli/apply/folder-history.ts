@@ -1,16 +1,11 @@
-/** This file asks the Git history what people meant by the present content of a bundle's folder. */
+/** This file reads which commits have changed the content of a folder, and which are reverts. */
 
 import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
-import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
-import type { Rollout } from "../../shared/contract/documents/rollout.ts";
-import { type SiteRecord, siteRecord } from "../../shared/contract/documents/site-record.ts";
-import { ownValue } from "../../shared/own-value.ts";
 import { followedPaths } from "../build/content/hotfix-files.ts";
 import { contentAt } from "../build/source-content.ts";
-import { unverifiedNumber } from "../git/document-history.ts";
-import { type BundleFolder, findBlobs, treeAt } from "../git/repository.ts";
+import { remembered } from "../git/git-session.ts";
+import { type BundleFolder, treeAt } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
-import { entryIdsOf, type RecordState } from "./signed-documents.ts";
 
 /** A title begins like this at Git, GitHub, GitLab and Azure DevOps, or by Conventional Commits. */
 const TITLE = String.raw`(?:Merged PR \d+: )?(?:Revert ["']|[Rr]evert(?:\([^)\n]*\))?!?: "?)`;
@@ -40,10 +35,13 @@ async function commitsSince(since: BundleFolder): Promise<{ commit: string; kind
   }));
 }
 
-/** Works like `changeSince`, but returns null if there was no revert, which needs no build. */
-export async function revertSince(since: BundleFolder): Promise<"reverted" | "mixed" | null> {
-  const change = (await commitsSince(since)).some(({ kind }) => kind === "reverted") ? await changeSince(since) : null;
-  return change === "reverted" || change === "mixed" ? change : null;
+/** Says how many of the changes were reverts. If none was, this needs no build. */
+export function revertsSince(since: BundleFolder): Promise<"all" | "some" | null> {
+  return remembered(["reverts since", since.folder, since.path, since.treeish], async () => {
+    if ((await commitsSince(since)).every(({ kind }) => kind !== "reverted")) return null;
+    const change = await changeSince(since);
+    return change === "reverted" ? "all" : change === "mixed" ? "some" : null;
+  });
 }
 
 /** Says how the folder's content has changed since the commit `treeish`. */
@@ -61,47 +59,4 @@ export async function changeSince(since: BundleFolder): Promise<FolderChange> {
     change = kind;
   }
   return change;
-}
-
-/** Returns the sites whose plain values, and those whose secrets, have changed since the commit. */
-export async function sitesWithOtherValues(
-  folder: string,
-  since: string,
-  { bundle, sites }: Rollout,
-  states: ReadonlyMap<string, RecordState>,
-): Promise<Record<"values" | "secrets", string[]>> {
-  const diff = await gitText(folder, ["diff", "--name-only", "--no-renames", since, "--", "sites/*.json"]);
-  const signed = new Set(diff.split("\n"));
-  // A plan has signed nothing, but must count the edits that `apply` signs before it gets here.
-  const changed = [...states.values()].filter(
-    ({ record, entries }) =>
-      matchesLabels(sites, record.labels) && (entries !== undefined || signed.has(`sites/${record.id}.json`)),
-  );
-  const bodies = await findBlobs(
-    folder,
-    changed.map(({ record }) => `${since}:sites/${record.id}.json`),
-  );
-  const old = bodies.map(parseRecord);
-  // A record that cannot be read may have had any values, but a new site has had none.
-  const differingIn = (part: "values" | "secrets"): string[] =>
-    changed.flatMap(({ record, entries }, index) => {
-      const before = old[index] && valuesAt(old[index], bundle)[part];
-      return bodies[index] === null || equalJson(before, valuesAt(record, bundle, entries)[part]) ? [] : record.id;
-    });
-  return { values: differingIn("values"), secrets: differingIn("secrets") };
-}
-
-/** Returns the plain values of a site for one bundle, and the ids of its secret values. */
-export function valuesAt(
-  record: SiteRecord,
-  bundle: string,
-  entries = entryIdsOf(record),
-): Record<"values" | "secrets", object> {
-  const secrets = Object.entries(entries).filter(([name]) => name.startsWith(`${bundle}/`));
-  return { values: ownValue(record.values, bundle) ?? {}, secrets: Object.fromEntries(secrets) };
-}
-
-/** Reads a record from the history, without checking its signatures. */
-export function parseRecord(body: Buffer | null): SiteRecord | undefined {
-  return body !== null && unverifiedNumber(body) > 0 ? siteRecord.safeParse(JSON.parse(String(body))).data : undefined;
 }

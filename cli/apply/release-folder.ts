@@ -1,36 +1,59 @@
 /**
- * `skerry release` does for a folder of the work tree what `skerry apply` does for one on `main`,
- * and commits the folder first.
+ * `skerry release` plans for one folder of the work tree what `skerry apply` plans for all folders
+ * on `main`, and commits that folder first.
  */
 
+import { join } from "node:path";
+import { listFolder } from "../../shared/files/list-folder.ts";
 import { plainText } from "../../shared/plain-text.ts";
-import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
-import { ANSWER_MS } from "../agents/ask-hub.ts";
-import { halfSigned } from "../checkout/half-signed.ts";
+import { combineErrors } from "../build/error-list.ts";
+import type { Checkout } from "../checkout/checkout.ts";
+import { pathsToCommit } from "../checkout/draft.ts";
 import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
-import type { MirrorOptions } from "../features/images/version-images.ts";
 import { findBlobs } from "../git/repository.ts";
 import { HubClient } from "../hub-client.ts";
 import { movedTagNotes } from "../lock/update-lock.ts";
-import { mayFetch } from "../lock/update-repositories.ts";
+import { questionsOf } from "../plan/choose-moves.ts";
+import type { FleetState } from "../plan/fleet-state.ts";
+import { PlanWriter } from "../plan/plan.ts";
+import { planFleet } from "../plan/plan-fleet.ts";
+import { equalVersions } from "../plan/versions/choose-versions.ts";
 import type { RecordChange } from "../records/change-records.ts";
-import { planRelease, type ReleasePlan, type ReleaseRequest } from "../release/plan-release.ts";
-import { checkContent, nextRollout, printRelease, type ReleaseReview } from "../release/review-release.ts";
-import { commandOf, copyPublished, noteUntouchedFiles, proposeRelease, signRelease } from "../release/run-release.ts";
+import type { BuiltRelease, ReleaseRequest } from "../release/build-release.ts";
+import { printRelease, type ShownRelease } from "../release/print-release.ts";
+import {
+  commandOf,
+  copyPublished,
+  proposeRelease,
+  type ReleaseOrder,
+  signRelease,
+  withVersionInSource,
+} from "../release/run-release.ts";
 import { planCorrections, signCorrections } from "../release/sign-corrections.ts";
-import { type RootChain, readRootChain } from "../sign/root-chain.ts";
-import { readSiteRecords } from "../sign/write-site-records.ts";
-import type { Comparison, Notice, OpenRollout } from "./comparison.ts";
-import { readFolders, readRolloutFiles } from "./fleet-files.ts";
-import { readHub } from "./read-hub.ts";
-import { type ReviewedVersion, reviewVersion } from "./review-version.ts";
-import { RunPreview } from "./run-preview.ts";
+import { readRootChain } from "../sign/root-chain.ts";
+import { readBytesOrNull } from "../sign/signed-files.ts";
+import { withEvidence } from "./read-fleet.ts";
+import { readRelease } from "./read-release.ts";
+import type { Reading } from "./reading.ts";
 
-interface PreparedRelease {
-  plan: ReleasePlan;
-  /** This is null if nothing is new. */
-  review: ReleaseReview | null;
+const NOT_SIGNED_IN =
+  "not checked: which versions the hub has stopped, because you are not signed in. If this version has a change of one, its run starts paused";
+
+export interface Released {
+  name: string;
+  /** This version has the folder's content. */
+  version: string;
+  /** These rollouts have that content now. */
+  rollouts: { name: string; bundle: string; version: string }[];
+  /** People have moved this rollout away from that content. */
+  heldBack: RolloutOfBundle | undefined;
+}
+
+interface Prepared {
+  build: BuiltRelease;
+  order: ReleaseOrder;
+  steps: ShownRelease[];
   corrections: RecordChange[];
 }
 
@@ -41,128 +64,126 @@ interface PreparedRelease {
 export async function release(
   signing: SigningContext,
   request: ReleaseRequest,
-  mirror: MirrorOptions,
-): Promise<ReleasePlan> {
-  const { context, checkout } = signing;
+  mirror: ReleaseOrder["mirror"],
+): Promise<Released> {
+  const { context, checkout, dryRun } = signing;
+  const base = checkout.main ?? checkout.repository.commit;
+  const reading: Reading = {
+    signing,
+    request: { command: "release", isDryRun: dryRun, version: request.version },
+    roots: await readRootChain(checkout.repository.folder),
+    client: new HubClient(context, {}),
+    log: new PlanWriter(),
+    base,
+    changed: await editedRollouts(checkout),
+  };
   // The notices come after the diff, which would otherwise scroll them away.
-  const warnings: string[] = [];
-  const notices: Notice[] = [];
-  const { plan, review, corrections } = await prepare(
-    holdingWarnings(signing, warnings),
-    request,
-    mirror,
-    notices,
-  ).finally(() => {
-    context.printNotes("warning", warnings);
-    for (const { kind, text } of notices) context.printError(plainText(`${kind}: ${text}`));
+  const prepared = await prepare(reading, request, mirror).finally(async () => {
+    await reading.client.close();
+    const lines = reading.log.notices.map(({ kind, text }) => plainText(`${kind}: ${text}`));
+    for (const line of new Set(lines)) context.printError(line);
   });
-  if (notices.some(({ kind }) => kind === "error")) context.setExitCode(1);
-  if (review === null || signing.dryRun) return plan;
-  const order = { command: commandOf(request), verb: request.remove ? "Remove" : "Release", mirror } as const;
-  if (signing.publishes === "nothing") await proposeRelease(signing, plan, review, order);
-  else {
-    await signCorrections(signing, corrections, order.command);
-    await signRelease(signing, plan, review, order);
-  }
-  if (checkout.review !== undefined) context.print(`merge the branch ${checkout.review} to roll out ${plan.version}`);
-  return plan;
+  if (reading.log.notices.some(({ kind }) => kind === "error")) context.setExitCode(1);
+  const { build, steps } = prepared;
+  const released = outcomeOf(build, steps);
+  if (!dryRun) await executeRelease(reading, prepared, released);
+  // A new fleet has no hub yet, and nobody can have stopped a version before there are two.
+  const mayMissStop = build.history.versions.length > 1 && steps.some(({ action }) => !action.isPublished);
+  if (mayMissStop && !(await reading.client.isInUse())) context.printError(NOT_SIGNED_IN);
+  return released;
 }
 
-function holdingWarnings(signing: SigningContext, warnings: string[]): SigningContext {
-  const { printNotes } = signing.context;
-  const hold: typeof printNotes = (kind, notes) =>
-    kind === "warning" ? void warnings.push(...notes) : printNotes(kind, notes);
-  return { ...signing, context: { ...signing.context, printNotes: hold } };
+async function executeRelease(
+  { signing, roots }: Reading,
+  { order, steps, corrections }: Prepared,
+  released: Released,
+): Promise<void> {
+  const { context, checkout, publishes } = signing;
+  if (steps.every(({ action }) => action.isPublished)) await copyPublished(signing, roots, released, order.mirror);
+  await signCorrections(signing, corrections, order.command);
+  for (const { action } of steps) {
+    if (publishes === "nothing") await proposeRelease(signing, action, order);
+    else await signRelease(signing, action, order);
+  }
+  if (steps.length > 0 && checkout.review !== undefined)
+    context.print(`merge the branch ${checkout.review} to roll out ${released.version}`);
 }
 
-/** Builds, checks and shows a release. */
-async function prepare(
-  signing: SigningContext,
-  request: ReleaseRequest,
-  mirror: MirrorOptions,
-  notices: Notice[],
-): Promise<PreparedRelease> {
-  const { context, checkout } = signing;
-  const roots = await readRootChain(checkout.repository.folder);
-  const planning = () => planRelease(context, checkout, roots, request);
-  const mayPrompt = await mayFetch(checkout.repository.folder, `bundles/${request.folder}`);
-  const plan = await context.progress.during(`building bundles/${request.folder}`, planning, { mayPrompt });
-  context.print(plan.notes);
-  const toSign = [...plan.outdated, ...(await halfSigned(checkout, plan))];
-  await noteUntouchedFiles(signing, plan, toSign);
-  if (plan.isPublished && !signing.dryRun) await copyPublished(signing, roots, plan, mirror);
-  if (plan.isPublished && toSign.length === 0) {
-    const checked = await checkContent(signing, plan);
-    context.printNotes("warning", checked.warnings);
-    context.print(checked.notes, `${plan.name}@${plan.version}: nothing is new`);
-    if (request.images.length === 0) context.printNotes("left out", await movedTagNotes(plan.draft));
-    return { plan, review: null, corrections: [] };
+/** Builds, plans and shows a release. Throws what the planner refuses. */
+async function prepare(reading: Reading, request: ReleaseRequest, mirror: ReleaseOrder["mirror"]): Promise<Prepared> {
+  const { signing, roots, log } = reading;
+  const { context } = signing;
+  const { state: read, build } = await readRelease(reading, request);
+  context.print(build.notes);
+  const { state, corrections } = await withCorrections(reading, read);
+  const plan = planFleet(await withEvidence(reading, state, mirror), reading.request);
+  context.print(plan.notices.flatMap(({ kind, text }) => (kind === "note" ? text : [])));
+  log.notices.push(...plan.notices.filter(({ kind, error }) => kind !== "note" && error === undefined));
+  const refusals = plan.notices.flatMap(({ error }) => error ?? []);
+  if (refusals.length > 0) throw combineErrors(refusals);
+  const order = { command: commandOf(request), mirror, delegates: request.delegate, secondKey: build.secondKey };
+  const steps: ShownRelease[] = [];
+  for (const step of plan.steps)
+    if (step.action?.kind === "release") steps.push({ ...step, action: await withVersionInSource(step.action) });
+  const warnings = await uncommittedWarnings(signing, build, steps);
+  for (const step of steps) warnings.push(...(await printRelease(signing, roots, step, build, order)));
+  for (const text of warnings) log.notice("warning", [], text);
+  if (steps.length === 0) {
+    context.print(`${build.name}@${outcomeOf(build, steps).version}: nothing is new`);
+    if (request.images.length === 0) context.printNotes("left out", await movedTagNotes(build.draft));
   }
+  return { build, order, steps, corrections };
+}
+
+/** `skerry apply` signs all drafts first, and a release signs only those that it needs. */
+async function withCorrections(
+  { signing, roots, request }: Reading,
+  state: FleetState,
+): Promise<{ state: FleetState; corrections: RecordChange[] }> {
+  const corrections: RecordChange[] = [];
   // After the merge of a proposal, `skerry apply` signs the drafts.
-  const corrections = signing.publishes === "nothing" ? [] : await planCorrections(signing, roots, plan);
-  const reviewed = await reviewAsApply({ signing, roots, notices }, { plan, toSign, mirror }, corrections);
-  await printRelease(signing, roots, plan, reviewed);
-  return { plan, review: reviewed.review, corrections };
+  for (const { version } of signing.publishes === "nothing" ? [] : questionsOf(state, request))
+    if (version !== null && corrections.length === 0)
+      corrections.push(...(await planCorrections(signing, roots, version)));
+  const corrected = corrections.map(({ next }) => [next.id, { before: next, record: next }] as const);
+  return { state: { ...state, records: new Map([...state.records, ...corrected]) }, corrections };
 }
 
-/** Reviews the version as `skerry apply` would after the commit, but reads no other change. */
-async function reviewAsApply(
-  { signing, roots, notices }: { signing: SigningContext; roots: RootChain; notices: Notice[] },
-  version: { plan: ReleasePlan; toSign: readonly RolloutOfBundle[]; mirror: MirrorOptions },
-  corrections: readonly RecordChange[],
-): Promise<ReviewedVersion> {
-  const { plan } = version;
-  const { repository, main } = signing.checkout;
-  const base = main ?? repository.commit;
-  const notice: Comparison["notice"] = (kind, paths, text) => void notices.push({ kind, paths, text });
-  // An error in the files of another bundle is not this command's business.
-  const ofOthers = { signing, notice: () => {} };
-  const files = await readRolloutFiles(ofOthers);
-  const client = new HubClient(signing.context, {});
-  try {
-    const comparison: Comparison = {
-      signing,
-      roots,
-      base,
-      changed: await editedRollouts(repository.folder, base, plan.rollouts),
-      policyPaths: [],
-      rollouts: files,
-      folders: await readFolders(ofOthers, files),
-      hub: (await client.isInUse()) ? await readHub(client, { notice }, true, ANSWER_MS) : null,
-      notice,
-      step: async () => false,
-    };
-    const records = new Map((await readSiteRecords(repository.folder)).map((record) => [record.id, record]));
-    for (const { next } of corrections) records.set(next.id, next);
-    const runs = new RunPreview(
-      comparison,
-      new Map([...records].map(([id, record]) => [id, { before: record, record }])),
-    );
-    const rollouts = plan.outdated.map((each) => afterRelease(plan, each));
-    const { isRevert } = plan;
-    return await reviewVersion(
-      comparison,
-      { ...version, rollouts, isRollback: isRevert, undoesChange: isRevert, printsNotes: true },
-      runs,
-    );
-  } finally {
-    await client.close();
-  }
+function outcomeOf(build: BuiltRelease, steps: readonly ShownRelease[]): Released {
+  const { name: bundle } = build;
+  const equal = equalVersions(build);
+  const versionOf = ({ name, deployed }: RolloutOfBundle): string | undefined =>
+    steps.find(({ action }) => action.rollouts.some((each) => each.name === name))?.action.version ??
+    equal.find((version) => version === deployed);
+  const rollouts = build.rollouts.flatMap((rollout) => {
+    const version = versionOf(rollout);
+    return version === undefined ? [] : { name: rollout.name, bundle, version };
+  });
+  const version = steps.at(-1)?.action.version ?? rollouts[0]?.version ?? equal[0] ?? build.built.manifest.version;
+  return { name: bundle, version, rollouts, heldBack: build.rollouts.find((each) => versionOf(each) === undefined) };
 }
 
-async function editedRollouts(
-  folder: string,
-  base: string,
-  rollouts: readonly RolloutOfBundle[],
-): Promise<Set<string>> {
-  const pushed = await findBlobs(
-    folder,
-    rollouts.map(({ file }) => `${base}:${file}`),
-  );
-  return new Set(rollouts.filter(({ text }, index) => text !== pushed[index]?.toString()).map(({ file }) => file));
+/** Names the edits of people that the release neither changes nor commits. */
+async function uncommittedWarnings(
+  { checkout }: SigningContext,
+  { draft, rollouts }: BuiltRelease,
+  steps: readonly ShownRelease[],
+): Promise<string[]> {
+  const written = steps.flatMap(({ action }) => action.rollouts.map(({ file }) => file));
+  const paths = rollouts.map(({ file }) => file).filter((file) => !written.includes(file));
+  // Some settings, such as `cosign`, are not part of a version, but other clones need them too.
+  if (steps.length === 0) paths.push(...(await pathsToCommit(checkout, draft)));
+  const uncommitted = paths.length === 0 ? [] : await checkout.changedFiles(paths);
+  return uncommitted.map((file) => `${file} has changes that need no new version; commit and push them yourself`);
 }
 
-function afterRelease(plan: ReleasePlan, rollout: RolloutOfBundle): OpenRollout {
-  const text = nextRollout(plan, rollout);
-  return { ...rollout, text, ...openRolloutFile(Buffer.from(text), rollout.file) };
+/** Returns the rollout files of the work tree that `main` of origin does not have as they are. */
+async function editedRollouts({ repository: { folder }, main }: Checkout): Promise<Set<string>> {
+  const entries = await listFolder(join(folder, "rollouts"));
+  const files = entries.filter((entry) => entry.endsWith(".yaml")).map((entry) => `rollouts/${entry}`);
+  if (main === null) return new Set(files);
+  const names = files.map((file) => `${main}:${file}`);
+  const pushed = await findBlobs(folder, names);
+  const written = await Promise.all(files.map((file) => readBytesOrNull(join(folder, file))));
+  return new Set(files.filter((_, index) => String(written[index]) !== String(pushed[index])));
 }

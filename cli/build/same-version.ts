@@ -1,6 +1,7 @@
 import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
+import { CHECKED_STOPS, checkedStopInputs } from "../../shared/promotion/stopped-changes.ts";
 import type { BuiltBundle } from "./build-bundle.ts";
 import { differsOnlyInDefaults, type SignedContent, withSignedContent } from "./other-defaults.ts";
 
@@ -16,7 +17,19 @@ export function toolsOf({ source }: BundleManifest): string[] {
 
 /** Returns true if both were built from the same commits of other repositories and shared files. */
 export function hasSameInputs(a: BundleManifest, b: BundleManifest): boolean {
-  return equalJson(a.source.inputs, b.source.inputs, TOOLS);
+  return equalJson(a.source.inputs, b.source.inputs, [...TOOLS, CHECKED_STOPS]);
+}
+
+/**
+ * Returns the build with a record of the stopped versions that the release has compared it with.
+ * The hub compares it with all others. The record depends on what the hub said at that moment, so
+ * two builds that differ in nothing else are the same version.
+ */
+export function withCheckedStops(built: BuiltBundle, versions: readonly string[]): BuiltBundle {
+  if (versions.length === 0) return built;
+  const { manifest, files } = built;
+  const inputs = { ...manifest.source.inputs, ...checkedStopInputs(versions) };
+  return withSignedContent(built, { manifest: { ...manifest, source: { ...manifest.source, inputs } }, files });
 }
 
 /**

@@ -180,15 +180,14 @@ export interface NamedVersion {
 }
 
 /** Returns the versions that a file has named, also under its earlier names, newest first. */
-export async function namedVersions(folder: string, file: string): Promise<readonly NamedVersion[]> {
-  // A plan asks about all files of a bundle for each changed file, and each answer starts Git.
-  const [head] = await readObjects(folder, ["HEAD"]);
-  return remembered(["versions named", folder, file, head?.oid ?? ""], () => readNamedVersions(folder, file));
+export async function namedVersions(folder: string, file: string, tip = "HEAD"): Promise<readonly NamedVersion[]> {
+  const [head] = await readObjects(folder, [tip]);
+  return remembered(["versions named", folder, file, head?.oid ?? ""], () => readNamedVersions(folder, file, tip));
 }
 
-async function readNamedVersions(folder: string, file: string): Promise<NamedVersion[]> {
+async function readNamedVersions(folder: string, file: string, tip: string): Promise<NamedVersion[]> {
   const named: NamedVersion[] = [];
-  for (const { commit, text } of await editsOf(folder, file, "HEAD")) {
+  for (const { commit, text } of await editsAt(folder, file, tip)) {
     const version = parseDocument(text, { schema: "failsafe" }).get("version");
     if (typeof version !== "string") continue;
     const later = named.at(-1);
@@ -196,6 +195,13 @@ async function readNamedVersions(folder: string, file: string): Promise<NamedVer
     else named.push({ version, commit });
   }
   return named;
+}
+
+/** Returns the file's texts with the commits that wrote them, newest first. */
+export async function editsAt(folder: string, file: string, tip: string): ReturnType<typeof editsOf> {
+  // A plan asks about all files of a bundle for each changed file, and each answer starts Git.
+  const [head] = await readObjects(folder, [tip]);
+  return remembered(["edits of", folder, file, head?.oid ?? ""], () => editsOf(folder, file, tip));
 }
 
 /** Git's own `--follow` would also follow a copy, and a new rollout file often begins as one. */
@@ -230,12 +236,4 @@ async function formerName(folder: string, commit: string, text: string): Promise
     if (equalJson(taskOf(old), taskOf(text))) return file;
   }
   return undefined;
-}
-
-/** Returns true if the file on `main` has ever named this version. */
-export async function hasNamed({ repository, main }: Checkout, file: string, version: string): Promise<boolean> {
-  if (main === null) return false;
-  const line = `(^|[{, ])version: *["']?${version.replaceAll(/[.+]/g, "[$&]")}($|[^0-9A-Za-z.+-])`;
-  const log = ["-c", "log.showSignature=false", "log", "-1", "--format=%H", "--no-patch", `-G${line}`];
-  return (await gitText(repository.folder, [...log, main, "--", file])) !== "";
 }

@@ -1,13 +1,14 @@
 import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { Command } from "commander";
 import type { Rollout } from "../../shared/contract/documents/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
 import { plainText } from "../../shared/plain-text.ts";
+import { inOrderOfAfter } from "../../shared/repository/order-of-rollouts.ts";
 import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";
-import { compareFleet } from "../apply/compare-fleet.ts";
-import { attempt, type NeededKey, type Notice, type Receiver, type Step } from "../apply/comparison.ts";
-import { readRolloutFiles } from "../apply/fleet-files.ts";
-import { forwardRevertMarkdown, stepLines } from "../apply/plan-text.ts";
+import { execute } from "../apply/execute.ts";
+import { planPhases } from "../apply/plan-phases.ts";
+import { attempt, type Job } from "../apply/reading.ts";
 import { unreadInWorkTree } from "../build/content/unread-files.ts";
 import { Checkout } from "../checkout/checkout.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../checkout/signing-context.ts";
@@ -15,6 +16,10 @@ import type { CliContext } from "../context.ts";
 import { allVersions, readHistory } from "../git/bundle-history.ts";
 import { branchHead } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
+import { readRolloutsIn } from "../inspect/exclusive-sites.ts";
+import type { PublishedSites } from "../plan/documents/plan-documents.ts";
+import type { Action, Notice, Plan } from "../plan/plan.ts";
+import { forwardRevertMarkdown, stepLines } from "../plan/plan-text.ts";
 import { STALE_DRAFTS_FILE } from "../sign/stale-drafts.ts";
 import { withHub } from "./options.ts";
 import { type WatchOptions, watchRollouts, withPushOptions, withWatchOptions } from "./release.ts";
@@ -44,24 +49,26 @@ export function applyCommand(context: CliContext): Command {
     const { checkout } = signing;
     const localFiles = await unreadLocalFiles(checkout);
     await requireMerged(checkout, localFiles);
-    const seen = new Set<Notice["kind"] | "step">();
-    const reverts: Notice[] = [];
-    const notice: Receiver["notice"] = (kind, paths, text) => {
-      if (kind === "no rollback") reverts.push({ kind, paths, text });
-      seen.add(kind);
-      context.printError(plainText(`${kind}: ${text}`));
+    const notices: Notice[] = [];
+    const report = (found: readonly Notice[]): void => {
+      for (const notice of found) {
+        const isRepeated = notices.some(({ kind, text }) => kind === notice.kind && text === notice.text);
+        if (!isRepeated) context.printError(plainText(`${notice.kind}: ${notice.text}`));
+        notices.push(notice);
+      }
     };
-    const step: Receiver["step"] = (each) => {
-      seen.add("step");
-      return takeStep(signing, each, notice, localFiles);
-    };
-    const change = {
-      base: checkout.repository.commit,
-      changed: new Set<string>(),
-      catchesUp: options.catchUp === true,
-    };
-    await checkout.replaceReview(() => compareFleet(signing, { notice, step }, change));
-    if (!seen.has("step")) context.print("nothing to apply");
+    let steps = 0;
+    const request = { command: "apply", isDryRun: false, catchesUp: options.catchUp === true } as const;
+    const change = { base: checkout.repository.commit, changed: new Set<string>() };
+    await checkout.replaceReview(() =>
+      planPhases(signing, request, change, (plan, job) => {
+        steps += plan.steps.length;
+        return takeSteps(job, plan, report, localFiles);
+      }),
+    );
+    if (steps === 0) context.print("nothing to apply");
+    const seen = new Set(notices.map(({ kind }) => kind));
+    const reverts = notices.filter(({ kind }) => kind === "no rollback");
     if (options.markdown !== undefined && reverts.length > 0)
       await writeFile(
         context.path(options.markdown),
@@ -75,7 +82,7 @@ export function applyCommand(context: CliContext): Command {
       return context.setExitCode(NOT_YET);
     }
     if (!options.watch) return;
-    if (!(await watchRollouts(signing, await publishedRollouts(signing, notice), options))) return;
+    if (!(await watchRollouts(signing, await publishedRollouts(checkout), options))) return;
     if (!seen.has("waiting") && !seen.has("later")) return;
     const cause = seen.has("waiting") ? "a person" : "the next `skerry apply`";
     context.print(`the runs have completed, but a part of main waits for ${cause}`);
@@ -90,13 +97,13 @@ async function mergesOf({ repository }: Checkout, notices: readonly Notice[]): P
 }
 
 /** The hub would wait for ever for a version that lacks its key. */
-async function publishedRollouts(
-  signing: SigningContext,
-  notice: Receiver["notice"],
-): Promise<(Rollout & { name: string })[]> {
+async function publishedRollouts({ repository }: Checkout): Promise<(Rollout & { name: string })[]> {
   const published: (Rollout & { name: string })[] = [];
-  for (const { name, spec } of await readRolloutFiles({ signing, notice })) {
-    const versions = allVersions(await readHistory(signing.checkout.repository, spec.bundle));
+  const rollouts = await readRolloutsIn(join(repository.folder, "rollouts"));
+  for (const { name, spec } of inOrderOfAfter(rollouts, (each) =>
+    (each.spec.after ?? []).map(({ rollout }) => rollout),
+  )) {
+    const versions = allVersions(await readHistory(repository, spec.bundle));
     if (versions.some(({ version }) => version === spec.version)) published.push({ name, ...spec });
   }
   return published;
@@ -121,27 +128,27 @@ async function requireMerged(checkout: Checkout, localFiles: ReadonlySet<string>
   });
 }
 
-async function takeStep(
-  { context, checkout }: SigningContext,
-  step: Step,
-  notice: Receiver["notice"],
+/** A step that fails is undone, and holds up only the later steps of its folder. */
+async function takeSteps(
+  job: Job,
+  { steps, notices }: Plan,
+  report: (notices: readonly Notice[]) => void,
   localFiles: ReadonlySet<string>,
-): Promise<boolean> {
-  const lacking: NeededKey[] = [];
-  for (const key of step.keys ?? []) if (!(await key.isHeld())) lacking.push(key);
-  if (lacking.length > 0) {
-    const advice = lacking.some(({ isShared }) => isShared)
-      ? "their holders sign in turn, with `skerry release`, `skerry site sign` or `skerry rollout sign`"
-      : "a key holder runs `skerry apply`";
-    notice(
-      "waiting",
-      step.paths,
-      `${step.title}, which needs ${lacking.map(({ name }) => name).join(" and ")}; ${advice}`,
-    );
-    return false;
+): Promise<PublishedSites> {
+  const { context, checkout } = job.signing;
+  const done = new Map<Action, readonly string[]>();
+  const failed = new Set<string>();
+  report(notices);
+  for (const step of steps) {
+    const { action, folder, paths } = step;
+    if (folder !== undefined && failed.has(folder)) continue;
+    context.print(step.stops ?? [], stepLines(step));
+    if (action === undefined) continue;
+    const sites = await attempt(job, paths, () => execute(job, action));
+    report(job.log.notices.splice(0));
+    if (sites !== null) done.set(action, sites);
+    else await checkout.discard(FLEET_PATHS, localFiles);
+    if (sites === null && folder !== undefined) failed.add(folder);
   }
-  context.print(step.stops ?? [], stepLines(step));
-  const hasFailed = (await attempt({ notice }, step.paths, () => step.take?.())) === null;
-  if (hasFailed) await checkout.discard(FLEET_PATHS, localFiles);
-  return !hasFailed;
+  return done;
 }

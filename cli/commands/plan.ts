@@ -1,14 +1,16 @@
 import { writeFile } from "node:fs/promises";
 import { Command } from "commander";
 import { AppError } from "../../shared/errors.ts";
-import { compareFleet } from "../apply/compare-fleet.ts";
-import { type Comparison, type Notice, type Receiver, type Step, touches } from "../apply/comparison.ts";
-import { planLines, planMarkdown } from "../apply/plan-text.ts";
+import { planPhases } from "../apply/plan-phases.ts";
+import type { Reading } from "../apply/reading.ts";
 import { Checkout } from "../checkout/checkout.ts";
 import { openSigningContext } from "../checkout/signing-context.ts";
 import { type CliContext } from "../context.ts";
 import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import { type HubOptions } from "../hub-client.ts";
+import { ifAllSucceed } from "../plan/documents/plan-documents.ts";
+import { type Notice, type Step, touches } from "../plan/plan.ts";
+import { planLines, planMarkdown } from "../plan/plan-text.ts";
 import { withHub, withHubAddress } from "./options.ts";
 
 interface PlanOptions extends HubOptions {
@@ -31,14 +33,11 @@ export function planCommand(context: CliContext): Command {
     const [own, elsewhere] = [emptyPlan(), emptyPlan()];
     const planFor = (paths: readonly string[]) =>
       options.base === undefined || paths.length === 0 || touches(change.changed, paths) ? own : elsewhere;
-    const receiver: Receiver = {
-      notice: (kind, paths, text) => planFor(paths).notices.push({ kind, paths, text }),
-      step: async (step) => {
-        planFor(step.paths).steps.push(step);
-        return true;
-      },
-    };
-    await compareFleet(signing, receiver, change);
+    await planPhases(signing, { command: "apply", isDryRun: true }, change, (plan) => {
+      for (const step of plan.steps) planFor(step.paths).steps.push(step);
+      for (const notice of plan.notices) planFor(notice.paths).notices.push(notice);
+      return ifAllSucceed(plan);
+    });
     context.print(planLines(own, elsewhere));
     if (options.markdown !== undefined) await writeFile(context.path(options.markdown), planMarkdown(own, elsewhere));
     const has = (kind: Notice["kind"]): boolean => own.notices.some((each) => each.kind === kind);
@@ -56,7 +55,7 @@ function emptyPlan(): { steps: Step[]; notices: Notice[] } {
   return { steps: [], notices: [] };
 }
 
-async function changeOf(checkout: Checkout, named?: string): Promise<Pick<Comparison, "base" | "changed">> {
+async function changeOf(checkout: Checkout, named?: string): Promise<Pick<Reading, "base" | "changed">> {
   const { folder } = checkout.repository;
   const other = named ?? checkout.main ?? "HEAD";
   const base = await gitTextOrNull(folder, ["merge-base", "--end-of-options", other, "HEAD"]);

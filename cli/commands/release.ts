@@ -6,7 +6,7 @@ import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { RELEASE_TRAILER } from "../../shared/source/cause-trailer.ts";
-import { release } from "../apply/release-folder.ts";
+import { type Released, release } from "../apply/release-folder.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { splitImage } from "../build/images/image-name.ts";
@@ -19,7 +19,6 @@ import { branchHead } from "../git/repository.ts";
 import type { HubOptions } from "../hub-client.ts";
 import { HubClient } from "../hub-client.ts";
 import { outlastHub } from "../inspect/outlast-hub.ts";
-import type { ReleasePlan } from "../release/plan-release.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { acceptOption } from "./accept-option.ts";
 import { collect, withHubAddress, withMessageOption } from "./options.ts";
@@ -101,7 +100,7 @@ export function releaseCommand(context: CliContext): Command {
     checkArguments(names, options);
     const signing = await openSigningContext(context, { ...options, trailer: RELEASE_TRAILER });
     const errors = new ErrorList();
-    const plans: ReleasePlan[] = [];
+    const plans: Released[] = [];
     // One broken bundle must not hold back the others.
     for (const folder of options.all ? await releasedFolders(signing, errors) : new Set(names)) {
       const request = {
@@ -175,20 +174,16 @@ async function releasedFolders({ context, checkout }: SigningContext, errors: Er
   return found;
 }
 
-async function finish(signing: SigningContext, plans: readonly ReleasePlan[], options: WatchOptions) {
+async function finish(signing: SigningContext, plans: readonly Released[], options: WatchOptions) {
   const { context, checkout, dryRun } = signing;
   context.printNotes("warning", await mainSizeWarnings(checkout.repository.folder));
   if (dryRun) return context.print("dry run: nothing was changed");
   if (!options.watch) return;
-  const watched = plans.flatMap(({ name: bundle, version, rollouts, reverted }) =>
-    rollouts.filter((rollout) => !reverted.includes(rollout)).map(({ name }) => ({ name, bundle, version })),
-  );
+  const watched = plans.flatMap(({ rollouts }) => rollouts);
   if (!(await watchRollouts(signing, watched, options))) return;
-  for (const { name, version, rollouts, reverted } of plans) {
-    if (rollouts.length > 0 && reverted.length === 0) continue;
-    const why = reverted[0]
-      ? `${reverted[0].file} names ${reverted[0].deployed}`
-      : "`rollouts` in bundle.yaml is empty";
+  for (const { name, version, rollouts, heldBack } of plans) {
+    if (rollouts.length > 0 && heldBack === undefined) continue;
+    const why = heldBack ? `${heldBack.file} names ${heldBack.deployed}` : "`rollouts` in bundle.yaml is empty";
     throw new AppError("not-found", `no run brings ${name} ${version}, because ${why}`);
   }
 }

@@ -29,23 +29,33 @@ interface Deployed {
 /** Makes the line for all sites with the same effect. */
 type Effect = (sites: string) => string;
 
-/** With `isDelivered`, the caller renews the objects that the new labels make out of date. */
 export async function labelEffects(
   { context, checkout }: SigningContext,
   changes: readonly RecordChange[],
-  { isDelivered = false } = {},
 ): Promise<string[]> {
-  const lines: string[] = [];
   const findRollouts = rolloutFinder(checkout);
-  for (const bundle of await listBundles(checkout.repository)) {
-    const rollouts = await withoutUnreadable(context, bundle, () => deployedRollouts(checkout, bundle, findRollouts));
+  const deployed: Deployed[] = [];
+  for (const bundle of await listBundles(checkout.repository))
+    deployed.push(
+      ...(await withoutUnreadable(context, bundle, () => deployedRollouts(checkout, bundle, findRollouts))),
+    );
+  return effectsOfLabels(deployed, changes);
+}
+
+/** With `isDelivered`, the caller renews the objects that the new labels make out of date. */
+export function effectsOfLabels(
+  deployed: readonly Deployed[],
+  changes: readonly RecordChange[],
+  { isDelivered = false } = {},
+): string[] {
+  const bundles = [...Map.groupBy(deployed, ({ manifest }) => manifest.name)].toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return bundles.flatMap(([bundle, rollouts]) => {
     const effects = changes
       .filter(({ next }) => matchesAnyPattern(next.bundles, bundle))
       .flatMap((change) => effectsAt(change, rollouts, isDelivered).map((effect) => ({ change, effect })));
-    for (const same of Map.groupBy(effects, ({ effect }) => effect("")).values())
-      lines.push(same[0]?.effect(nameSites(same.map(({ change }) => change))) ?? "");
-  }
-  return lines;
+    const groups = [...Map.groupBy(effects, ({ effect }) => effect("")).values()];
+    return groups.map((same) => same[0]?.effect(nameSites(same.map(({ change }) => change))) ?? "");
+  });
 }
 
 async function deployedRollouts(checkout: Checkout, bundle: string, findRollouts: RolloutFinder): Promise<Deployed[]> {

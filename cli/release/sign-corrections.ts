@@ -1,4 +1,5 @@
 import type { SigningContext } from "../checkout/signing-context.ts";
+import type { VersionToCheck } from "../checks/version-to-check.ts";
 import {
   nameSites,
   publishRecords,
@@ -8,22 +9,22 @@ import {
 } from "../records/change-records.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { correctedValues } from "./checks/refused-values.ts";
-import type { ReleasePlan } from "./plan-release.ts";
 
 /** Shows and returns the new site records without which their sites would refuse the version. */
 export async function planCorrections(
   signing: SigningContext,
   roots: RootChain,
-  plan: ReleasePlan,
+  version: VersionToCheck,
 ): Promise<RecordChange[]> {
-  const corrected = await correctedValues(plan);
+  const { name: bundle } = version.after.manifest;
+  const corrected = await correctedValues(signing.checkout.repository.folder, version);
   if (corrected.size === 0) return [];
   const changes = (await readSignedSites(signing, roots.newest, corrected.keys())).map((site) => {
     const { record } = site;
-    const { [plan.name]: _, ...others } = record.values ?? {};
+    const { [bundle]: _, ...others } = record.values ?? {};
     const own = corrected.get(record.id) ?? {};
-    signing.context.print(`sign the values of ${plan.name} in sites/${record.id}.yaml: ${JSON.stringify(own)}`);
-    const values = Object.keys(own).length === 0 ? others : { ...others, [plan.name]: own };
+    signing.context.print(`sign the values of ${bundle} in sites/${record.id}.yaml: ${JSON.stringify(own)}`);
+    const values = Object.keys(own).length === 0 ? others : { ...others, [bundle]: own };
     return { ...site, next: { ...record, values } };
   });
   await requireNoDraftEdits(signing, changes);

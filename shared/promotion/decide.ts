@@ -10,8 +10,8 @@ import { compareVersions } from "../version-order.ts";
 /** Says what merges have done to the bundle's content since the last job. */
 export type Change =
   | "none"
-  | "edit" // the content is new, and may be a fix
-  | "revert" // a change that the version in the file has is undone
+  | "edit" // the content is new, and may cure a trouble
+  | "fix" // a change that the version in the file has is undone
   | "withdrawal"; // only changes that wait are undone
 
 export interface PromotionInput {
@@ -21,6 +21,12 @@ export interface PromotionInput {
   /** This version has the content of the bundle's folder. */
   wanted: PathVersion;
   change: Change;
+  /** Is true if a person wants `wanted` now, by `skerry release` or by a lane. */
+  isAskedFor?: boolean;
+  /** The trouble of these rollouts began after the last merge, which therefore does not cure it. */
+  precedesTrouble?: readonly string[];
+  /** These waiting versions have a change that `wanted` takes back. */
+  undone?: readonly string[];
   /** These versions were recorded as waiting, oldest first. A person may have started one since. */
   waiting: readonly PathVersion[];
   waited: readonly string[];
@@ -97,11 +103,14 @@ function urgentRollouts(inputs: readonly PromotionInput[]): Set<string> {
 }
 
 function isUrgent(input: PromotionInput, before: readonly PromotionInput[]): boolean {
-  const { change, mayWait, isNeeded } = input;
-  if (change === "revert") return true;
+  const { change, mayWait, isNeeded, waiting, precedesTrouble = [] } = input;
+  if (change === "fix" || input.isAskedFor === true) return true;
   const troubles = [ownTrouble(input), ...before.map(troubleOfRun)].filter((each) => each !== null);
-  if (change === "edit") return troubles.length > 0 || isNeeded || !mayWait;
-  // What was already waiting is no fix, except for a file whose values it alone accepts.
+  const isOlder = troubles.length > 0 && troubles.every(({ rollout }) => precedesTrouble.includes(rollout));
+  // A silent hub is no reason to start what has been waiting for a run.
+  const mayCure = troubles.some(({ kind }) => kind !== "no-answer" || waiting.length === 0);
+  if (change === "edit" && !isOlder) return mayCure || isNeeded || !mayWait;
+  // What was merged earlier is no fix, except for a file whose values it alone accepts.
   if (isNeeded) return troubles.every(({ kind }) => kind === "refused");
   return !mayWait && troubles.length === 0;
 }
@@ -159,13 +168,14 @@ function decide(
 }
 
 /** A version with a change that was undone must never start, unless `from` asks for it by name. */
-function nextWaiting({ waiting, wanted, change }: PromotionInput): PathVersion[] {
-  const earlier = waiting.filter((each) => isAbove(wanted, each));
+function nextWaiting({ waiting, wanted, change, undone = [] }: PromotionInput): PathVersion[] {
   const wasWaiting = waiting.some((each) => each.version === wanted.version);
-  if (wasWaiting || change === "edit" || change === "none") return [...earlier, wanted];
+  const replacesAll = !wasWaiting && (change === "fix" || change === "withdrawal");
   const kept = [wanted];
-  for (const each of earlier.toReversed())
-    if (kept.some(({ from }) => from?.join() === each.pair.join())) kept.unshift(each);
+  for (const each of waiting.filter((other) => isAbove(wanted, other)).toReversed()) {
+    const isStep = kept.some(({ from }) => from?.join() === each.pair.join());
+    if (isStep || !(replacesAll || undone.includes(each.version))) kept.unshift(each);
+  }
   return kept;
 }
 
@@ -177,7 +187,7 @@ function startAtOnce(input: PromotionInput, waiting: readonly PathVersion[]): Pr
   const { name, present, wanted, waited, change, course } = input;
   const isOverdue = input.waiting.length > 0 || waited.includes(present.version);
   const replacesRun = course !== null && !course.completed.includes(present.version);
-  const passed = change !== "revert" && isOverdue && replacesRun ? waiting : waiting.slice(0, -1);
+  const passed = change !== "fix" && isOverdue && replacesRun ? waiting : waiting.slice(0, -1);
   return { name, version: wanted, waiting: [], waited: [...waited, ...namesOf(passed)], wait: null };
 }
 

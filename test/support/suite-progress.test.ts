@@ -6,7 +6,7 @@ function file(relativeModuleId: string, duration: number): TestModule {
   return { relativeModuleId, diagnostic: () => ({ collectDuration: 1000, duration }) } as TestModule;
 }
 
-test("a suite names the file that it waits for, and ends with its slowest files", () => {
+test("a suite names a failure at once, and the file that it waits for, and ends with its slowest files", () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const lines: string[] = [];
@@ -14,12 +14,16 @@ test("a suite names the file that it waits for, and ends with its slowest files"
   const [till, scale] = [file("till.test.ts", 2000), file("scale.test.ts", 29_000)];
   reporter.onTestRunStart?.([{}, {}] as TestSpecification[]);
   for (const each of [till, scale]) reporter.onTestModuleQueued?.(each);
-  for (const each of [{}, {}]) reporter.onTestCaseResult?.(each as TestCase);
+  for (const errors of [undefined, [{ message: "no paper" }]]) {
+    const test = { module: till, fullName: "prints", result: () => ({ errors }) };
+    reporter.onTestCaseResult?.(test as unknown as TestCase);
+  }
   reporter.onTestModuleEnd?.(till);
   vi.advanceTimersByTime(30_000);
   reporter.onTestRunEnd?.([till, scale], [], "passed");
   vi.advanceTimersByTime(60_000);
   expect(lines).toEqual([
+    "failed: till.test.ts > prints: no paper",
     "1 of 2 files and 2 tests are done; scale.test.ts is running",
     "These files took the longest:",
     "    30 s  scale.test.ts",

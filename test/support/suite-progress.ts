@@ -21,8 +21,11 @@ export function progressReporter(print: (line: string) => void): Reporter {
     onTestModuleQueued({ relativeModuleId }) {
       running.add(relativeModuleId);
     },
-    onTestCaseResult() {
+    onTestCaseResult(test) {
       done.tests += 1;
+      // The whole report comes only at the end, which may be half an hour away.
+      const [error] = test.result().errors ?? [];
+      if (error !== undefined) print(`failed: ${test.module.relativeModuleId} > ${test.fullName}: ${error.message}`);
     },
     onTestModuleEnd({ relativeModuleId }) {
       running.delete(relativeModuleId);

@@ -35,8 +35,8 @@ import {
   requireNoDraftEdits,
 } from "../../records/change-records.ts";
 import { describeLabelChange } from "../../records/relabel.ts";
+import { openBundle } from "../../release/build-release.ts";
 import { requireAcceptedValues } from "../../release/checks/refused-values.ts";
-import { openBundle } from "../../release/plan-release.ts";
 import { readRootChain } from "../../sign/root-chain.ts";
 import { readText } from "../../sign/signed-files.ts";
 import { withCommitOptions } from "../release.ts";

@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { basename, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { Command } from "commander";
 import { type FleetExport, fleetExport } from "../../../shared/contract/api/fleet-export.ts";
 import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
@@ -28,7 +28,7 @@ import { zoneWarnings } from "../../../shared/waves/time-zone.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
-import { withExclusiveSites } from "../../inspect/exclusive-sites.ts";
+import { readRolloutsIn, withoutExclusiveSites } from "../../inspect/exclusive-sites.ts";
 import { isRemovalInWorkTree, plannedChanges } from "../../inspect/planned-changes.ts";
 import { sitePaths, stepLines } from "../../inspect/upgrade-steps.ts";
 import { readBytes, readText } from "../../sign/signed-files.ts";
@@ -58,7 +58,8 @@ export function rolloutPlanCommand(context: CliContext): Command {
       let plan: Plan;
       try {
         if (published?.variables !== undefined) checkHubValues(spec, published.variables);
-        plan = createPlan(spec, target, await withExclusiveSites(members, context.path(file), spec), sha256Hex(bytes));
+        const sites = withoutExclusiveSites(members, spec, await readRolloutsIn(dirname(context.path(file))));
+        plan = createPlan(spec, target, sites, sha256Hex(bytes));
       } catch (error) {
         throw withLocation(error, where);
       }

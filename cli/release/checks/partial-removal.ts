@@ -17,10 +17,10 @@ import { type Draft, withFile } from "../../checkout/draft.ts";
 import { type RolloutOfBundle, rolloutsOf } from "../../checkout/rollout-files.ts";
 import { allVersions, readSignedHistory, type SignedHistory } from "../../git/bundle-history.ts";
 import { readCommittedText } from "../../git/repository.ts";
+import { nextVersion } from "../../plan/versions/version-numbers.ts";
 import type { RootChain } from "../../sign/root-chain.ts";
 import { readTextOrEmpty } from "../../sign/signed-files.ts";
 import { readSiteRecords } from "../../sign/write-site-records.ts";
-import { nextVersion } from "../versions/choose-version.ts";
 
 export interface PartialRemoval {
   /** This is the removal's own folder. */

@@ -14,8 +14,8 @@ import { readHistory } from "../../git/bundle-history.ts";
 import type { Repository } from "../../git/repository.ts";
 import { gitTextOrNull } from "../../git/run-git.ts";
 import { diffContent } from "../../inspect/diff-bundles.ts";
-import type { ReleasePlan } from "../plan-release.ts";
-import { hasSameContent } from "../versions/choose-version.ts";
+import type { ReleaseAction } from "../../plan/plan.ts";
+import { hasSameContent } from "../../plan/versions/version-numbers.ts";
 import { readSignatures, readWaitingVersion, type WaitingVersion } from "./waiting-version.ts";
 
 /**
@@ -24,7 +24,7 @@ import { readSignatures, readWaitingVersion, type WaitingVersion } from "./waiti
  */
 export async function compareWithWaiting(
   { context, checkout, keys }: SigningContext,
-  { name, built, draft }: ReleasePlan,
+  { build: { name, draft }, built }: ReleaseAction,
   rule: SigningRule,
 ): Promise<void> {
   const { folder } = checkout.repository;

@@ -4,13 +4,13 @@
  */
 import { AppError } from "../../../shared/errors.ts";
 import type { BuiltBundle } from "../../build/build-bundle.ts";
-import { changedSources, isDraftOf } from "../../checkout/draft.ts";
+import { changedSources, type Draft, isDraftOf } from "../../checkout/draft.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
 import { diffContent } from "../../inspect/diff-bundles.ts";
-import type { ReleasePlan } from "../plan-release.ts";
-import { hasSameContent } from "./choose-version.ts";
+import type { ReleaseAction } from "../../plan/plan.ts";
+import { hasSameContent } from "../../plan/versions/version-numbers.ts";
 
-export async function requireUnchangedFiles({ checkout }: SigningContext, { draft }: ReleasePlan): Promise<void> {
+export async function requireUnchangedFiles({ checkout }: SigningContext, draft: Draft): Promise<void> {
   const files = await changedSources(checkout, draft);
   if (files.length === 0) return;
   throw new AppError("config", "a Git hook or another program changed files during the commit, so nothing was signed", {
@@ -21,7 +21,7 @@ export async function requireUnchangedFiles({ checkout }: SigningContext, { draf
 
 export async function requireReviewedContent(
   { context }: SigningContext,
-  { draft, built: reviewed }: ReleasePlan,
+  { build: { draft }, built: reviewed }: ReleaseAction,
   built: BuiltBundle,
 ): Promise<void> {
   if (hasSameContent(reviewed.manifest, built.manifest, { ignoresPosition: true })) return;

@@ -14,8 +14,8 @@ import { namedVersions, type RolloutOfBundle } from "../../checkout/rollout-file
 import type { SignedHistory } from "../../git/bundle-history.ts";
 import { objectId, type Repository } from "../../git/repository.ts";
 import { findVersion } from "../../inspect/versions.ts";
+import { hasSameContent } from "../../plan/versions/version-numbers.ts";
 import type { WaitingVersion } from "../signatures/waiting-version.ts";
-import { hasSameContent } from "./choose-version.ts";
 
 interface Folder {
   draft: Draft;

@@ -191,6 +191,20 @@ export function withRolloutDefaults(file: RolloutFile) {
   };
 }
 
+/** Returns the settings with a lane only if it is for their version, and without `laneVersion`. */
+export function withEffectiveLane(spec: Rollout): Rollout {
+  const { laneVersion: _, ...rest } = spec;
+  return isEmergency(spec) ? rest : withoutLane(rest);
+}
+
+export function withoutLane({ lane: _lane, laneVersion: _laneVersion, ...spec }: Rollout): Rollout {
+  return spec;
+}
+
+export function isEmergency(spec: Pick<Rollout, "version" | "lane" | "laneVersion">): boolean {
+  return spec.lane === "emergency" && (spec.laneVersion ?? spec.version) === spec.version;
+}
+
 /** Returns the waves that the file itself lists. With `waves: auto`, there are none. */
 export function writtenWaves({ waves: written }: Pick<Rollout, "waves">): readonly RolloutWave[] {
   return written === "auto" ? [] : written;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { diffAtSites } from "../../../cli/apply/describe-sites.ts";
 import type { BundleVersion } from "../../../cli/inspect/diff-bundles.ts";
+import { diffAtSites } from "../../../cli/plan/describe/describe-sites.ts";
 import type { VariableValues } from "../../../shared/contract/documents/schema-types.ts";
 import { signedBundle } from "../../support/fleet.ts";
 

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import type { Step } from "../../../cli/apply/comparison.ts";
 import { isMarkedAsRevert } from "../../../cli/apply/folder-history.ts";
-import { planLines, planMarkdown } from "../../../cli/apply/plan-text.ts";
 import { type BundleVersion, diffBundles } from "../../../cli/inspect/diff-bundles.ts";
 import { fieldChanges, formatChange, weighted } from "../../../cli/inspect/field-changes.ts";
+import type { Step } from "../../../cli/plan/plan.ts";
+import { planLines, planMarkdown } from "../../../cli/plan/plan-text.ts";
 import { plainText } from "../../../shared/plain-text.ts";
 import { seeded } from "../../support/clock.ts";
 import { signedBundle } from "../../support/fleet.ts";

@@ -29,7 +29,7 @@ async function registryOfTills() {
   return { tags: registry.tags.set("till:1.0.0", digest("a1")), host: registry.host, image };
 }
 
-test("a revert rolls back although the tag has moved, and the revert of that goes forward", async () => {
+test("a revert rolls back although the tag has moved, and the revert of that must be accepted", async () => {
   const [{ fleet, host, ship, apply, versionIn }, { tags, image }] = await Promise.all([team(), registryOfTills()]);
   await ship(image("1.0.0"));
   tags.set("till:1.1.0", digest("b2")).set("till:1.0.0", digest("c3"));
@@ -42,7 +42,9 @@ test("a revert rolls back although the tag has moved, and the revert of that goe
   expect([versionIn(), fleet.newest().version]).toEqual(["1.4.3", "1.4.4"]);
   expect(fleet.pushed("main", "bundles/pos/lock.yaml")).toContain(digest("a1"));
   expect(await apply()).toContain("nothing to apply");
-  expect((await ship(host.revert(commit))).text).toContain("the content of 1.4.4, which was reverted");
+  host.merge(host.revert(commit));
+  expect(await apply("ada", 1)).toContain("the content of 1.4.4, which was reverted");
+  await ship((clone) => clone.edit(SOURCE, /$/, 'accept: ["reverted:1.4.4"]\n'));
   expect(versionIn()).toBe("1.4.5");
 });
 

@@ -1,7 +1,7 @@
 /** These tests ask a real hub, and follow the advice for each site that does not come to `main`. */
 import { expect, test } from "vitest";
-import { siteDifferences, type Wanted } from "../../../cli/apply/site-differences.ts";
 import type { PublishedVersion } from "../../../cli/git/bundle-history.ts";
+import { siteDifferences, type Wanted } from "../../../cli/plan/site-differences.ts";
 import { rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
 import type { SiteRow } from "../../../shared/contract/api/site.ts";
 import type { SiteRecord } from "../../../shared/contract/documents/site-record.ts";

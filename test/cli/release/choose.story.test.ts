@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { withVersion } from "../../../cli/checkout/edit-yaml.ts";
 import { delegationToAdd } from "../../../cli/checkout/extend-root.ts";
 import { chooseTag } from "../../../cli/lock/choose-tag.ts";
-import { chooseVersion } from "../../../cli/release/versions/choose-version.ts";
+import { chooseVersion } from "../../../cli/plan/versions/version-numbers.ts";
 import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import type { Delegation, RootDocument } from "../../../shared/contract/documents/root.ts";
 

@@ -90,7 +90,7 @@ test.each<[string, Facts, string, Froms?]>([
   ["a state of a newer hub needs a person", { ...JOB, state: "new" as CourseState }, "2, and 3 4 wait: paused"],
 
   ["a rollback drops what waits", { ...JOB, wanted: 1 }, "1"],
-  ["a revert that needs a new version starts at once", { waiting: [3], change: "revert", isOutrun: true }, "4"],
+  ["a revert that needs a new version starts at once", { waiting: [3], change: "fix", isOutrun: true }, "4"],
   ["the revert of all that waits leaves the run alone", { ...JOB, wanted: 2 }, "2"],
   ["so does the revert of the last merge", { ...JOB, change: "withdrawal", wanted: 3 }, "2, and 3 wait: run"],
   ["so does that of an earlier merge", { ...JOB, change: "withdrawal", wanted: 5 }, "2, and 5 wait: run"],

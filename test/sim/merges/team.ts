@@ -147,7 +147,7 @@ export class Team {
   #changeOf(present: Version, waiting: readonly Version[]): Change {
     if (!this.#merged.has("revert")) return "edit";
     const keepsAll = present.content.every((change) => this.content.includes(change));
-    return keepsAll && waiting.length > 0 && !this.#merged.has("edit") ? "withdrawal" : "revert";
+    return keepsAll && waiting.length > 0 && !this.#merged.has("edit") ? "withdrawal" : "fix";
   }
 
   #publish(): Version {

@@ -1,6 +1,6 @@
 import { load } from "js-yaml";
 import { rolloutYaml } from "../../../cli/features/import/convert/rollout.ts";
-import { firstRolloutYaml } from "../../../cli/release/first-files.ts";
+import { firstRolloutYaml } from "../../../cli/plan/versions/rollout-text.ts";
 
 /** These are the rollout files that `skerry release` and `skerry import` write. */
 export const FILES = {
