@@ -180,7 +180,7 @@ test("a rollout with `after` waits until the other one has completed with the sa
   const real = rollout("1.0.0", "after: [{ rollout: staging, soak: 20s }]\n").replace("sites: {}", SHOPS);
   lab.repository.add("main", { "rollouts/pos.yaml": real }, "first the file that waits");
   await lab.pass(6);
-  expect(lab.run("pos-1")).toMatchObject({ run: { phase: { kind: "planned" } }, status: { kind: "after" } });
+  expect(lab.run("pos-1")).toMatchObject({ run: { phase: { kind: "planned" } }, heldBy: [{ kind: "after" }] });
   lab.repository.add("main", { "rollouts/staging.yaml": staging }, "staging");
   await lab.pass(15);
   expect(lab.run("staging-1").run.phase.kind).toBe("completed");
