@@ -15,6 +15,9 @@ const ADDED_TO_RUNS = [
   "isPartial",
   "revertedValues",
   "versionWasReverted",
+  "isEmergency",
+  "stateId",
+  "ended",
 ];
 
 /**
@@ -24,5 +27,7 @@ const ADDED_TO_RUNS = [
 export const ADDED_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   "rollout ls": ["bundle", "after", "isWaiting", "waiting", "course"],
   ...Object.fromEntries(COMMANDS_WITH_A_RUN.map((name) => [`rollout ${name}`, ADDED_TO_RUNS])),
+  "fleet resume": ["ended"],
+  revert: ["stateId"],
   "site show": ["completeSince"],
 };
