@@ -87,9 +87,6 @@ export async function release(
   const { build, steps } = prepared;
   const released = outcomeOf(build, steps);
   if (!dryRun) await executeRelease(reading, prepared, released);
-  // A new fleet has no hub yet, and nobody can have stopped a version before there are two.
-  const mayMissStop = build.history.versions.length > 1 && steps.some(({ action }) => !action.isPublished);
-  if (mayMissStop && !(await reading.client.isInUse())) context.printError(NOT_SIGNED_IN);
   return released;
 }
 
@@ -123,8 +120,13 @@ async function prepare(reading: Reading, request: ReleaseRequest, mirror: Releas
   if (refusals.length > 0) throw combineErrors(refusals);
   const order = { command: commandOf(request), mirror, delegates: request.delegate, secondKey: build.secondKey };
   const steps: ShownRelease[] = [];
-  for (const step of plan.steps)
-    if (step.action?.kind === "release") steps.push({ ...step, action: await withVersionInSource(step.action) });
+  // A new fleet has no hub yet, and nobody can have stopped a version before there are two.
+  const mayMissStop = build.history.versions.length > 1 && !(await reading.client.isInUse());
+  for (const { action, effects, ...step } of plan.steps) {
+    if (action?.kind !== "release") continue;
+    const unchecked = mayMissStop && !action.isPublished ? [NOT_SIGNED_IN] : [];
+    steps.push({ ...step, effects: [...effects, ...unchecked], action: await withVersionInSource(action) });
+  }
   const warnings = await uncommittedWarnings(signing, build, steps);
   for (const step of steps) warnings.push(...(await printRelease(signing, roots, step, build, order)));
   for (const text of warnings) log.notice("warning", [], text);

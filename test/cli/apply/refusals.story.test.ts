@@ -70,7 +70,7 @@ test("a plan fails where `apply` refuses, which holds up nothing else, and a lin
   expect(["pos", "printer"].map(versionIn)).toEqual(["1.4.3", "1.4.3"]);
 });
 
-test("no refusal stops a revert, even one that needs a new version", async () => {
+test("no refusal stops a rollback, but the title of a revert excuses no new version", async () => {
   const { host, apply, ship, versionIn } = teamOf(await threeBundles());
   const moving = host.merge(host.open(move("spooler")));
   const names = harmsIn(await apply("ada", 1));
@@ -79,7 +79,9 @@ test("no refusal stops a revert, even one that needs a new version", async () =>
       clone.edit(file, /$/, `accept: [${names.join(", ")}]\n`);
   });
   await ship(replicas(3));
-  const { text } = await ship(host.revert(moving));
+  host.merge(host.revert(moving));
+  const text = await apply("ada", 1);
   expect(text).toMatch(/^warning: these objects leave the bundle printer/m);
-  expect(["pos", "printer"].map(versionIn)).toEqual(["1.4.5", "1.4.2"]);
+  expect(text).toMatch(/^error: policy: these objects leave the bundle printer/m);
+  expect(["pos", "printer"].map(versionIn)).toEqual(["1.4.4", "1.4.2"]);
 });

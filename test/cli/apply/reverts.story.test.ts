@@ -113,19 +113,17 @@ test.each(["staging", "staging, pos"])(
   },
 );
 
-test("the plan says that a tag is not locked, and its command locks what was reviewed", async () => {
+test("a new tag is no warning, and `bundle lock` locks what was reviewed", async () => {
   const [{ fleet, host, ship }, { tags, image }] = await Promise.all([team(), registryOfTills()]);
   const branch = host.open(image("1.0.0"));
-  const [, now, command = ""] =
-    /not locked: \S+ is (\S+) now.*`skerry (.*)`/.exec((await host.check(branch)).text) ?? [];
+  expect((await host.check(branch)).text).not.toContain("not locked");
   const laptop = host.clone();
   laptop.git("switch", branch);
-  await laptop.skerry(...command.split(" "));
+  await laptop.skerry("bundle", "lock", "bundles/pos");
   for (const args of [["add", "."], ["commit", "-m", "Lock"], ["push"]]) laptop.git(...args);
-  expect((await host.check(branch)).text).not.toContain("not locked");
   tags.set("till:1.0.0", digest("b2"));
   await ship(branch);
-  expect([now, fleet.newest().images[0]?.digest]).toEqual([digest("a1"), digest("a1")]);
+  expect(fleet.newest().images[0]?.digest).toBe(digest("a1"));
 });
 
 test("a revert goes forward if the floor forbids a rollback", async () => {
@@ -199,7 +197,8 @@ test("content that was taken back stays back, and a version that still has its c
   expect((await laptop.skerry("release", "pos", "--version", "1.5.0", "--dry-run")).text).toContain(
     "the content of 1.4.3",
   );
-  const warning = "pos 1.4.4 still has a change of 1.4.3, which was reverted: v1 ConfigMap shop/till /data/greeting";
+  const warning =
+    "pos 1.4.4 still has a change of 1.4.3, which was reverted or aborted: v1 ConfigMap shop/till /data/greeting";
   replicas(3)(laptop);
   const refused = { code: 1, text: expect.stringContaining(warning) };
   expect(await laptop.skerry("release", "pos", ...key("ada"))).toMatchObject(refused);
