@@ -5,6 +5,7 @@ import { compareVersionOrder, type VersionOrder } from "../../../shared/contract
 import { isSizeKey } from "../../../shared/images/image-sizes.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { plainJson } from "../../../shared/plain-text.ts";
+import { CHECKED_STOPS } from "../../../shared/promotion/stopped-changes.ts";
 import { fateLabel } from "../../../shared/texts/fate-text.ts";
 import { formatLogTime } from "../../../shared/texts/time-text.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
@@ -107,7 +108,9 @@ function versionRows(version: VersionContent, root: TrustedRoot, known: readonly
   const { manifest, state, digest } = version;
   const { keys, threshold } = readSigners(version, root);
   const { source } = manifest;
-  const tools = Object.entries(source.inputs).flatMap(([name, value]) => (isSizeKey(name) ? [] : `${name} ${value}`));
+  const tools = Object.entries(source.inputs)
+    .filter(([name]) => !isSizeKey(name) && name !== CHECKED_STOPS)
+    .map(([name, value]) => `${name} ${value}`);
   const nameOf = (order: VersionOrder): string =>
     known.find(({ pair }) => compareVersionOrder(pair, order) === 0)?.version ?? order.join(".");
   return [
