@@ -213,6 +213,8 @@ checkout:
   - edit-yaml.ts
   - extend-root.ts
   - half-signed.ts
+  - interrupted-apply.ts
+  - lost-main.ts
   - main-size.ts
   - own-keys.ts
   - pinned-root.ts

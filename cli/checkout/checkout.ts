@@ -5,6 +5,7 @@ import { commitFiles } from "../git/commit-files.ts";
 import { pushToOrigin } from "../git/push.ts";
 import { branchHead, fetchOrigin, objectId, openRepository, type Repository } from "../git/repository.ts";
 import { gitText, gitTextOrNull, runGit } from "../git/run-git.ts";
+import { refuseLostMain } from "./lost-main.ts";
 
 const MAIN = "main";
 /** A clone of an empty repository has Git's default branch, whatever the server calls its own. */
@@ -43,15 +44,16 @@ export async function openCheckout(context: CliContext, options: CheckoutOptions
   await context.progress.during("fetching", () => fetchOrigin(repository), { mayPrompt: true });
   const main = await branchHead(repository, MAIN);
   const checkout = new Checkout(context, repository, main, { ...options, push: pushes });
-  if (dryRun === true || !pushes || main === null) return checkout;
+  if (main === null && pushes) await refuseLostMain(folder);
+  if (dryRun === true || !pushes) return checkout;
   const current = await gitText(folder, ["branch", "--show-current"]);
   if (branch === undefined && current !== "" && !NAMES_OF_MAIN.has(current)) {
     throw new AppError("usage", `this checkout is on the branch ${current}, and the command pushes to main`, {
       fix: `run \`git switch main\`, or add --branch ${shellLine(current)}`,
     });
   }
-  const behind =
-    main === repository.commit ? 0 : Number(await gitText(folder, ["rev-list", "--count", `HEAD..${main}`]));
+  if (main === null || main === repository.commit) return checkout;
+  const behind = Number(await gitText(folder, ["rev-list", "--count", `HEAD..${main}`]));
   if (behind === 0) return checkout;
   throw new AppError("busy", `main of origin has ${behind} commit${behind === 1 ? "" : "s"} that this checkout lacks`, {
     fix: "run `git pull --rebase --autostash origin main`, and this command again",
@@ -70,7 +72,7 @@ async function requireReviewBranch(folder: string, branch: string): Promise<void
 export class Checkout {
   /** Describes the repository as it was before this command's first commit. */
   readonly repository: Repository;
-  /** This is origin's `main` before the first push, or null if origin has no `main`. */
+  /** This is origin's `main` before the first push, or null if origin has none. */
   readonly main: string | null;
   readonly review: string | undefined;
   readonly #context: CliContext;

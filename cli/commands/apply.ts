@@ -11,6 +11,7 @@ import { planPhases } from "../apply/plan-phases.ts";
 import { attempt, type Job } from "../apply/reading.ts";
 import { unreadInWorkTree } from "../build/content/unread-files.ts";
 import { Checkout } from "../checkout/checkout.ts";
+import { mendInterruptedApply, whileApplying } from "../checkout/interrupted-apply.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../checkout/signing-context.ts";
 import type { CliContext } from "../context.ts";
 import { allVersions, readHistory } from "../git/bundle-history.ts";
@@ -42,6 +43,7 @@ export function applyCommand(context: CliContext): Command {
     )
     .option("--markdown <file>", "if a revert goes forward, write a comment for its pull request to this file");
   return withWatchOptions(withPushOptions(command)).action(async (options: ApplyOptions) => {
+    await mendInterruptedApply(context);
     const signing: SigningContext = {
       ...(await openSigningContext(withHub(context, options), { ...options, trailer: APPLY_TRAILER })),
       publishes: "versions",
@@ -60,12 +62,12 @@ export function applyCommand(context: CliContext): Command {
     let steps = 0;
     const request = { command: "apply", isDryRun: false, catchesUp: options.catchUp === true } as const;
     const change = { base: checkout.repository.commit, changed: new Set<string>() };
-    await checkout.replaceReview(() =>
+    const applyAll = (): Promise<void> =>
       planPhases(signing, request, change, (plan, job) => {
         steps += plan.steps.length;
         return takeSteps(job, plan, report, localFiles);
-      }),
-    );
+      });
+    await whileApplying(checkout, { paths: FLEET_PATHS, kept: localFiles }, () => checkout.replaceReview(applyAll));
     if (steps === 0) context.print("nothing to apply");
     const seen = new Set(notices.map(({ kind }) => kind));
     const reverts = notices.filter(({ kind }) => kind === "no rollback");

@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError } from "../../shared/errors.ts";
-import { findBlobs } from "../git/repository.ts";
+import { refuseLostMain } from "../checkout/lost-main.ts";
+import { findBlobs, objectId } from "../git/repository.ts";
 import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import { readBytesOrNull, readTextOrEmpty } from "../sign/signed-files.ts";
 import { type FleetSetup, rootYaml } from "./fleet-setup.ts";
@@ -24,6 +25,7 @@ export async function publishedRoot(repository: string): Promise<Buffer | null> 
  * call with the same set-up wrote.
  */
 export async function requireFreshStart({ repository, secrets }: FleetFolders, setup: FleetSetup): Promise<void> {
+  if ((await objectId(repository, "refs/remotes/origin/main")) === null) await refuseLostMain(repository);
   const root = await readBytesOrNull(join(repository, "root/1.json"));
   const published = await publishedRoot(repository);
   if (published !== null && root?.equals(published) !== true) {
