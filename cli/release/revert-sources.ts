@@ -9,12 +9,13 @@ import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { duration } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { compareVersions } from "../../shared/version-order.ts";
-import { followedPaths } from "../build/content/hotfix-files.ts";
+import { followedPaths, isHotfix, SHARED_FILES } from "../build/content/hotfix-files.ts";
+import { sourceAt, sourcePaths } from "../build/content/source-paths.ts";
 import type { Draft } from "../checkout/draft.ts";
 import { editYaml } from "../checkout/edit-yaml.ts";
 import { readHistory, versionOrder } from "../git/bundle-history.ts";
 import { mergeFile } from "../git/merge-file.ts";
-import { findBlobs, objectId, type Repository } from "../git/repository.ts";
+import { filesBelow, findBlobs, objectId, type Repository, readTree, treeAt, treeEntries } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
 
 export interface SourceRevert {
@@ -47,30 +48,72 @@ export async function revertedSources(
   const edits = new Map<string, Buffer | null>();
   for (const [path, bad] of new Map(reverted.map((each) => [each.source.path, each]))) {
     const good = kept.findLast(({ source }) => source.path === path);
-    const [from, back] = [await sourceCommit(repository, bad), await sourceCommit(repository, good ?? target)];
-    // A hotfix reads the shared files of an earlier commit, so their changes are not its own.
-    // A shared file that only the reverted version reads stays too, because others may read it.
-    const paths = good === undefined ? [path] : await followedPaths({ folder: repository.folder, path, treeish: back });
-    for (const [file, bytes] of await undo(repository, { from, back, paths })) edits.set(file, bytes);
+    for (const [file, bytes] of await undo(repository, { bad, good, target })) edits.set(file, bytes);
   }
   return edits;
 }
 
-async function undo(
+/**
+ * Maps each of the files that other bundles read to the names of these bundles. A change of such a
+ * file makes a new version of each.
+ */
+export async function otherReaders(
   { folder, commit }: Repository,
-  { from, back, paths }: { from: string; back: string; paths: readonly string[] },
-): Promise<Map<string, Buffer | null>> {
-  const diff = await gitText(folder, ["diff", "-z", "--name-only", "--no-renames", back, from, "--", ...paths]);
+  bundle: string,
+  files: readonly string[],
+): Promise<Map<string, string[]>> {
+  const readers = new Map<string, string[]>();
+  const bundles = await objectId(folder, `${commit}:bundles`);
+  if (files.length === 0 || bundles === null) return readers;
+  for (const { path } of treeEntries(await readTree(folder, bundles), "bundles/")) {
+    const other = { folder, treeish: commit, path };
+    const name = (await sourceAt(other))?.name;
+    if (name === undefined || name === bundle) continue;
+    const paths = await followedPaths(other);
+    for (const file of files.filter((each) => paths.some((read) => `${each}/`.startsWith(`${read}/`))))
+      readers.set(file, [...(readers.get(file) ?? []), name]);
+  }
+  return readers;
+}
+
+interface Versions {
+  bad: BundleManifest;
+  /** This is the last version of the same folder that stays, if there is one. */
+  good: BundleManifest | undefined;
+  /** The sites return to this version, which may be of another folder. */
+  target: BundleManifest;
+}
+
+/** Names a folder at a commit. Its shared files are those of the commit `shared`. */
+interface Sources {
+  commit: string;
+  path: string;
+  shared: string;
+}
+
+async function undo(repository: Repository, { bad, good, target }: Versions): Promise<Map<string, Buffer | null>> {
+  const { folder, commit } = repository;
+  const { path } = bad.source;
+  const from = await sourceCommit(repository, bad);
+  const ofTarget = await sourcesOf(repository, target);
+  // Without the folder of a hotfix, only this folder can keep the fix in `main`.
+  const isTargetGone = (await treeAt({ folder, treeish: commit, path: ofTarget.path })) === null;
+  const ofFolder = good === undefined ? { ...ofTarget, path } : await sourcesOf(repository, good);
+  const back = isTargetGone ? ofTarget : ofFolder;
+  const mayHaveFix = good !== undefined && back.path !== ofTarget.path;
   const edits = new Map<string, Buffer | null>();
-  for (const file of diff.split("\0").filter((name) => name !== "")) {
-    const names = [from, commit, back].map((each) => `${each}:${file}`);
-    const [base = null, ours = null, earlier = null] = await findBlobs(folder, names);
+  for (const file of await differingFiles(folder, { from, path }, back)) {
+    const names = [`${from}:${file}`, `${commit}:${file}`, nameIn(back, path, file), nameIn(ofTarget, path, file)];
+    const [base = null, ours = null, before = null, fixed = null] = await findBlobs(folder, names);
+    // A fix that people have copied from the hotfix into this folder is no reverted change.
+    const keepsFix = mayHaveFix && file.startsWith(`${path}/`) && (await hasFix(base, { before, fixed }));
+    const earlier = keepsFix ? fixed : before;
     const theirs = file.endsWith("/bundle.yaml") && base && earlier ? withLastingKeys(earlier, base) : earlier;
     const merged = await mergeFile({ base, ours, theirs });
     if (merged === "conflict") {
       throw new AppError("busy", "a later commit has changed the same lines, so nothing was taken out", {
         where: file,
-        fix: `edit the files yourself; \`git diff ${back.slice(0, 12)} ${from.slice(0, 12)} -- ${paths.join(" ")}\` shows the reverted change`,
+        fix: `edit the files yourself; \`git diff ${back.commit.slice(0, 12)}:${back.path} ${from.slice(0, 12)}:${path}\` shows the reverted change in the bundle's folder`,
       });
     }
     if (merged !== ours) edits.set(file, merged);
@@ -78,8 +121,52 @@ async function undo(
   return edits;
 }
 
+async function sourcesOf(repository: Repository, manifest: BundleManifest): Promise<Sources> {
+  const { path, inputs } = manifest.source;
+  const commit = await sourceCommit(repository, manifest);
+  return { commit, path, shared: inputs[SHARED_FILES] ?? commit };
+}
+
+/** Returns Git's name for what the sources have in place of a file that the folder `path` reads. */
+function nameIn(sources: Sources, path: string, file: string): string {
+  if (!file.startsWith(`${path}/`)) return `${sources.shared}:${file}`;
+  return `${sources.commit}:${sources.path}${file.slice(path.length)}`;
+}
+
+/**
+ * A hotfix reads the shared files of an earlier commit, so their changes are not its own. A shared
+ * file that only the reverted version reads stays too, because others may read it.
+ */
+async function differingFiles(
+  folder: string,
+  { from, path }: { from: string; path: string },
+  back: Sources,
+): Promise<string[]> {
+  const before = { folder, treeish: back.commit, path: back.path };
+  const after = { folder, treeish: from, path };
+  const ownBefore = await filesBelow(before, [back.path]);
+  const source = await sourceAt(after);
+  const shared = source !== null && isHotfix(path, source) ? [] : (await sourcePaths(before)).slice(1);
+  const oldFiles = [
+    ...ownBefore.map((file) => ({ ...file, path: path + file.path.slice(back.path.length) })),
+    ...(await filesBelow({ ...before, treeish: back.shared }, shared)),
+  ];
+  const oldIds = new Map(oldFiles.map((file) => [file.path, file.oid]));
+  const newIds = new Map((await filesBelow(after, [path, ...shared])).map((file) => [file.path, file.oid]));
+  return [...new Set([...oldIds.keys(), ...newIds.keys()])].filter((file) => oldIds.get(file) !== newIds.get(file));
+}
+
+/** Lines next to those of the fix may have changed too, which Git reports as a conflict. */
+async function hasFix(
+  file: Buffer | null,
+  { before, fixed }: Record<"before" | "fixed", Buffer | null>,
+): Promise<boolean> {
+  const merged = await mergeFile({ base: before, ours: file, theirs: fixed });
+  return merged === "conflict" || merged === file || (merged !== null && file?.equals(merged) === true);
+}
+
 /** These keys of bundle.yaml say how to release, and are no part of a reverted change. */
-const LASTING_KEYS = ["version", "epoch", "rollouts", "cosign", "imageMirror"];
+const LASTING_KEYS = ["name", "version", "epoch", "rollouts", "cosign", "imageMirror"];
 
 /** Returns the earlier bundle.yaml with the lasting keys of the later one. */
 function withLastingKeys(earlier: Buffer, later: Buffer): Buffer {

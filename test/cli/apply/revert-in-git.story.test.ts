@@ -1,4 +1,6 @@
 /** Types the command with which `skerry revert` ends, and merges its commit. */
+import { renameSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Clone } from "../../lab/git/pull-requests.ts";
 import { configMap, useBuildTools } from "../build/chart-fleet.ts";
@@ -14,7 +16,6 @@ async function typeAndMerge({ host, ship }: Awaited<ReturnType<typeof team>>, to
   const { code, text } = await clone.skerry("bundle", "revert", "pos", ...versions, "--to", to, "--branch", "revert");
   expect(code, text).toBe(0);
   await ship("revert");
-  return /restores (.*), which other/.exec(text)?.slice(1) ?? [];
 }
 
 test("the command takes two versions out of main, of which one has changed only a shared file", async () => {
@@ -30,7 +31,7 @@ test("the command takes two versions out of main, of which one has changed only 
   await made.ship((clone) => [replicas(7)(clone), clone.write("NOTES.md", "This stays.\n")]);
   expect(made.versionIn()).toBe("1.4.5");
 
-  expect(await typeAndMerge(made, "1.4.3", ["1.4.4", "1.4.5"])).toEqual([MENU]);
+  await typeAndMerge(made, "1.4.3", ["1.4.4", "1.4.5"]);
   expect(made.host.origin.git("diff", "--name-only", good, "main")).toBe("NOTES.md");
 });
 
@@ -42,7 +43,7 @@ test("the command restores a version whose commit a squash merge has dropped", a
   await made.ship("review");
   await made.ship(greeting("bad"));
 
-  expect(await typeAndMerge(made, "1.4.3", ["1.4.4"])).toEqual([]);
+  await typeAndMerge(made, "1.4.3", ["1.4.4"]);
   expect(made.fleet.pushed("main", TILL)).toContain('greeting: "good"');
   expect(made.versionIn()).toBe("1.4.3");
 });
@@ -83,4 +84,58 @@ test("the command takes a version out that was published before the hotfix to wh
   await typeAndMerge(made, "1.4.3-hotfix.1", ["1.5.0"]);
   expect(made.fleet.pushed("main", TILL)).toContain("replicas: 2");
   expect(made.fleet.pushed("main", "bundles/pos-hotfix/manifests/till.yaml")).toContain("fixed");
+});
+
+test.each([
+  ["is deleted", (clone: Clone) => clone.git("rm", "-rq", "bundles/pos-hotfix")],
+  ["stays", () => {}],
+])("the fix of a hotfix whose folder %s is still in main after a revert to it", async (_, endHotfix) => {
+  const made = await team();
+  await made.ship((clone) => splitRollout(clone, "staging"));
+  await made.ship((clone) => addHotfix(clone));
+  await made.ship((clone) => [endHotfix(clone), greeting("fixed")(clone), replicas(7)(clone)]);
+  const bad = made.versionIn("staging") ?? "";
+
+  const clone = made.host.clone();
+  expect(await clone.skerry("bundle", "revert", "pos", bad, "--to", "1.4.3-hotfix.1")).toMatchObject({ code: 0 });
+  expect(clone.git("show", `HEAD:${TILL}`)).toMatch(/replicas: 2.*greeting: "fixed"/s);
+  expect(clone.git("show", `HEAD:${SOURCE}`)).toContain("rollouts: [staging]");
+});
+
+test("the command keeps a folder that was renamed with the reverted version", async () => {
+  const made = await team();
+  await made.ship((clone) => {
+    replicas(7)(clone);
+    renameSync(join(clone.folder, "bundles/pos"), join(clone.folder, "bundles/tills"));
+  });
+  const clone = made.host.clone();
+  expect(await clone.skerry("bundle", "revert", "pos", "1.4.3", "--to", "1.4.2")).toMatchObject({ code: 0 });
+  expect(clone.git("show", "HEAD:bundles/tills/manifests/till.yaml")).toContain("replicas: 2");
+});
+
+test("a file that another bundle reads is restored only on request", async () => {
+  const made = await team();
+  await made.ship((clone) => {
+    dish("soup")(clone);
+    clone.write("common/kustomization.yaml", "namespace: shop\nresources: [menu.yaml]\n");
+    clone.write("bundles/pos/kustomization.yaml", "resources: [manifests/till.yaml, ../../common]\n");
+    clone.edit(SOURCE, /content:.*/, "content: { kustomize: . }");
+  });
+  await made.ship((clone) => [dish("salad")(clone), replicas(7)(clone)]);
+  const clone = made.host.clone();
+  clone.write("bundles/signage/bundle.yaml", clone.read(SOURCE).replace("name: pos", "name: signage"));
+  clone.write("bundles/signage/kustomization.yaml", "resources: [../../common]\n");
+  clone.git("add", "--all");
+  clone.git("commit", "--quiet", "-m", "Add the signage");
+  const revert = (...more: string[]) => clone.skerry("bundle", "revert", "pos", "1.4.4", "--to", "1.4.3", ...more);
+
+  expect(await revert()).toMatchObject({
+    code: 1,
+    text: expect.stringMatching(/still in common\/menu\.yaml, which signage also reads.*--with-shared/),
+  });
+  expect(clone.git("show", `HEAD:${TILL}`)).toContain("replicas: 2");
+  expect(clone.read(MENU)).toContain("salad");
+
+  expect(await revert("--with-shared")).toMatchObject({ code: 0 });
+  expect(clone.git("show", `HEAD:${MENU}`)).toContain("soup");
 });
