@@ -76,6 +76,7 @@ rollout:
   - facts/passed-record.ts
   - facts/rollout-record.ts
   - facts/run-course.ts
+  - facts/stopped-versions.ts
   - facts/unusual-break.ts
   - gates/gate-list.ts
   - model/archived-run.ts
@@ -116,7 +117,6 @@ rollout:
   - status/revert-facts.ts
   - status/run-status.ts
   - status/sentences.ts
-  - status/site-texts.ts
   - status/site-waits.ts
   - status/standing.ts
   - status/wait-reasons.ts

@@ -35,7 +35,8 @@ export function revertCommand(context: CliContext): Command {
 async function revert(context: CliContext, bundle: string, options: RevertOptions): Promise<void> {
   const { reason, who, output } = options;
   const client = new HubClient(context, options);
-  if (options.to === undefined) await waitForMain(context, client);
+  // Without the last release, the hub would revert one version too far, so this waits longer.
+  if (options.to === undefined) await waitForMain(context, client, { seconds: 60 });
   const path = `/api/v1/bundles/${encodeURIComponent(bundle)}/revert`;
   const preview = await client.get(bundleRevertView, path, { to: options.to });
   if (preview.choices !== undefined) {

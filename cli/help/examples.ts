@@ -29,7 +29,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "bundle show": ["skerry bundle show pos@1.4.2"],
   "bundle sign": ["skerry bundle sign pos@1.4.2 --key ~/.ssh/id_ed25519"],
   "bundle verify": ["skerry bundle verify pos@1.4.2"],
-  "bundle where": ["skerry bundle where pos@1.4.0", "skerry bundle where pos@1.4.0 -o csv > still-old.csv"],
+  "bundle where": ["skerry bundle where pos", "skerry bundle where pos@1.4.0 -o csv > still-old.csv"],
   completion: [
     'eval "$(skerry completion bash)"      # in ~/.bashrc',
     "source <(skerry completion zsh)       # in ~/.zshrc, after compinit",

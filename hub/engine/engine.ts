@@ -56,6 +56,7 @@ import { sitesWithNewRecords } from "./replaced-records.ts";
 import { rewind } from "./rewind.ts";
 import { rolloutChanges } from "./rollout-changes.ts";
 import { afterCommandBy, planSiteCommand, previewSiteCommands } from "./site-commands.ts";
+import { dueChecks, type ReadFiles, runChecks, withResults } from "./stop-checks.ts";
 import { WakeTimer } from "./wake-timer.ts";
 
 /** After a task that changed something or failed, the next decision follows within this time. */
@@ -76,6 +77,7 @@ const FIRST_POLL_MS = 10_000;
 const SYNC_TIMEOUT_MS = 60_000;
 const MAX_CONNECTION_CHANGES = 1_000;
 const MAX_FAULTS = 50_000;
+const MAX_AWAITED_COMMITS = 100;
 
 /**
  * The engine is the hub's only writer. Messages, commands, changes of the fleet repository and
@@ -102,6 +104,8 @@ export class Engine implements HubPort, BusEvents {
   private readonly subscribers = new Set<() => void>();
   private readonly queue = new SerialQueue();
   private readonly heardBeforeStartAt: number;
+  /** Each of these commits has caused a poll already, and may never arrive. */
+  private awaitedCommits: readonly string[] = [];
   private isDecisionQueued = false;
   /** Until this monotonic time, only a message about a failure leads to a decision at once. */
   private restsUntil = Number.NEGATIVE_INFINITY;
@@ -296,7 +300,11 @@ export class Engine implements HubPort, BusEvents {
       return true;
     });
 
-  pollRepository(): void {
+  pollRepository(awaited?: string): void {
+    if (awaited !== undefined) {
+      if (this.awaitedCommits.includes(awaited)) return;
+      this.awaitedCommits = [awaited, ...this.awaitedCommits].slice(0, MAX_AWAITED_COMMITS);
+    }
     this.repositoryPoller.pollSoon();
   }
 
@@ -335,6 +343,8 @@ export class Engine implements HubPort, BusEvents {
       const { batch, message } = planSiteCommand(command, this.state, this.options.clock.now());
       await this.commit("hold", batch);
       this.publisher.leaveProofAtSites();
+      // A stop may concern the runs of other rollouts, and the comparison follows a poll.
+      if (dueChecks(this.state, this.options.clock.now()).length > 0) this.pollRepository();
       // A stored request is in effect even if the following decision fails and must be repeated.
       await this.decide({}).catch((error) => this.errors.add(error));
       if (command.verb === "sync" || command.verb === "retry") {
@@ -602,11 +612,30 @@ export class Engine implements HubPort, BusEvents {
     await this.queue.run(store).catch((error) => this.errors.add(error));
   }
 
-  private onPoll(read: RepositoryState | null, message: string | null): Promise<void> {
+  private async onPoll(read: RepositoryState | null, message: string | null): Promise<void> {
     this.repositoryState = read ?? this.repositoryState;
     const notices = message === null ? [] : [notice(this.options.clock.now(), "source", message)];
     const stored = this.queue.run(() => this.storeRepository(notices));
-    return stored.catch((error) => this.errors.add(error)).finally(this.firstPoll.resolve);
+    await stored.catch((error) => this.errors.add(error)).finally(this.firstPoll.resolve);
+    await this.checkStops().catch((error) => this.errors.add(error));
+  }
+
+  /**
+   * The files are read outside the queue, because a slow Git server must not delay a revert. If
+   * that fails, the next poll tries again.
+   */
+  private async checkStops(): Promise<void> {
+    const { state } = this;
+    const { clock, readFiles } = this.options;
+    // Until the hub has read the whole repository, a version would look as if it were deleted.
+    const due = this.stopped || state.rolloutFiles === null ? [] : dueChecks(state, clock.now());
+    const results = await runChecks(due, readFiles, (error) => this.errors.add(error));
+    if (results.size === 0) return;
+    await this.queue.run(async () => {
+      if (this.stopped) return;
+      await this.followTime();
+      await this.decide({ runs: withResults(state.runs, results) });
+    });
   }
 
   /**
@@ -690,6 +719,7 @@ interface EngineOptions {
   writer: Pick<Writer, "commit">;
   state: EngineState;
   repository: PolledRepository;
+  readFiles: ReadFiles;
   /** Returns the part of a snapshot that describes only this moment and is never stored. */
   observe?(): Pick<
     Snapshot,

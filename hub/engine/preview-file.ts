@@ -18,9 +18,13 @@ export function previewFile({ name, ...draft }: DraftFile, state: EngineState, n
   if (state.rolloutFiles === null)
     throw new AppError("unreachable", "the hub has not read the fleet repository since it started");
   // The hub checks the files of a version once a rollout file names it, so that holds up no push.
+  // Neither does the comparison with stopped versions, which a plan makes by itself.
   const versions = new Map(state.bundles.get(bundle));
   const named = versions.get(version);
-  if (named?.kind === "accepted") versions.set(version, { ...named, filesChecked: true });
+  if (named?.kind === "accepted") {
+    const { checkedStops: _, ...rest } = named;
+    versions.set(version, { ...rest, filesChecked: true });
+  }
   const bundles = named === undefined ? state.bundles : new Map(state.bundles).set(bundle, versions);
   const last = [...state.runs.values()].findLast((run) => run.rollout === name && run.purpose.kind !== "records");
   const context = { bundles, mainCommits, seen: state.rollouts.get(name), last, isRenamedBack: false, people: [] };

@@ -1,5 +1,5 @@
 import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
-import type { Rollout } from "../../shared/contract/documents/rollout.ts";
+import { type Rollout, withEffectiveLane, withoutLane } from "../../shared/contract/documents/rollout.ts";
 import { shortenDigest } from "../../shared/contract/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { runsPods } from "../../shared/kubernetes/runs-pods.ts";
@@ -75,10 +75,12 @@ export function restartRollout(
     const cause = seen?.refused ?? `rollouts/${name}.yaml was deleted`;
     throw new AppError("usage", `the rollout's file cannot start a run: ${cause}`, { where: name });
   }
-  const { commit, sha256, spec, where } = file;
+  const { commit, sha256, where } = file;
+  const spec = settingsOf(file);
   const target = resolveTarget(spec, bundles, where);
   const next = { ...seen, commit, sha256, refused: null, version: spec.version };
-  return { kind: "start", seen: next, target, order: { spec, startedBy: who, reason }, wentUp: false, where };
+  const order = { spec, startedBy: who, reason, ...checksOfRelease(target, bundles) };
+  return { kind: "start", seen: next, target, order, wentUp: false, where };
 }
 
 interface RestartState {
@@ -96,6 +98,11 @@ interface FileContext {
   /** Is true if another file had taken this file's place, and is deleted now. */
   isRenamedBack: boolean;
   people: readonly Person[];
+}
+
+/** A run has a lane only if the lane is meant for its version. */
+function settingsOf({ spec, isLaneEarly }: Extract<RolloutFile, { kind: "read" }>): Rollout {
+  return isLaneEarly ? withoutLane(spec) : withEffectiveLane(spec);
 }
 
 function isProcessed({ sha256 }: RolloutFile, seen: SeenRollout | undefined): boolean {
@@ -121,13 +128,17 @@ export function changeOf(name: string, file: RolloutFile, context: FileContext):
   const next = { name, commit, sha256, refused: null, ...(move && { move }), version: seen?.version ?? null };
   if (stale !== null) return refusedChange(next, stale);
   if (file.kind === "refused") return refusedChange(next, file.error);
-  const { spec, where } = file;
+  const { where } = file;
+  const spec = settingsOf(file);
   next.version = spec.version;
   // The same content was signed again with a higher number.
   if (isProcessed(file, seen)) return { kind: "restored", seen: next };
   const wasInterrupted = seen !== undefined && (seen.sha256 === null || seen.refused !== null);
-  const isSame = last !== undefined && isPlannedFrom(last, spec, sha256);
-  if (wasInterrupted && isSame && !context.isRenamedBack && last.revert?.because.kind !== "file") {
+  // A lane for another version says nothing about the present run, which goes on as it is.
+  const isLaneIgnored = file.spec.lane !== spec.lane;
+  const lane = isLaneIgnored ? last?.spec.lane : undefined;
+  const isSame = last !== undefined && isPlannedFrom(last, lane === undefined ? spec : { ...spec, lane }, sha256);
+  if ((wasInterrupted || isLaneIgnored) && isSame && !context.isRenamedBack && last.revert?.because.kind !== "file") {
     return { kind: "restored", seen: next };
   }
   try {
@@ -145,6 +156,7 @@ export function changeOf(name: string, file: RolloutFile, context: FileContext):
       ...(committedAt !== undefined && { committedAt }),
       ...(file.author?.isOfApply && { isOfApply: true as const }),
       ...(hasWaited && { hasWaited }),
+      ...checksOfRelease(target, bundles),
     };
     const version = seen?.version ?? "";
     const before = bundles.get(target.bundle)?.get(version);
@@ -155,6 +167,13 @@ export function changeOf(name: string, file: RolloutFile, context: FileContext):
     const waitsFor = awaitedPart(spec, bundles);
     return refusedChange(waitsFor === null ? next : { ...next, waitsFor }, error);
   }
+}
+
+/** A release has refused the changes of the stops that it knew, unless a person accepted them. */
+function checksOfRelease({ bundle, version }: Target, bundles: RepositoryState["bundles"]): Pick<Run, "stopChecks"> {
+  const published = bundles.get(bundle)?.get(version);
+  if (published?.kind !== "accepted" || published.checkedStops === undefined) return {};
+  return { stopChecks: published.checkedStops.map((stopped) => ({ version: stopped, kept: [] })) };
 }
 
 /** Returns null if the hub has read all of the file's version, so that waiting would not help. */

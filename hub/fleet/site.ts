@@ -87,6 +87,17 @@ export interface Site {
   sameLabels?: { from: number; to: number };
   /** Says for each bundle when the hub saw that change. Hubs before 0.6.0 did not keep the time. */
   valuesChangedAt?: Readonly<Record<string, number>>;
+  /** Lists for each bundle the last few sets of values before the newest. */
+  earlierValues?: Readonly<Record<string, readonly EarlierValues[]>>;
+}
+
+/** The site records from the number `from` had these values, and the record `until` has others. */
+export interface EarlierValues {
+  hash: string;
+  from: number;
+  until: number;
+  /** Is true if the newest site record has the same values again. */
+  areBack: boolean;
 }
 
 export interface KnownMark {

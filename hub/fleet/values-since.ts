@@ -3,10 +3,14 @@ import { isNetworkSetting } from "../../shared/contract/documents/network-settin
 import { DETAILS_KEY } from "../../shared/contract/documents/site-details.ts";
 import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { SECRETS_KEY, secretsOf } from "../../shared/contract/documents/site-secrets.ts";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import type { Site } from "./site.ts";
+import type { EarlierValues, Site } from "./site.ts";
 
 type Values = Pick<SiteRecord, "values" | "number">;
+
+/** A revert in Git seldom passes more changes of one site's values than this. */
+const MAX_EARLIER_VALUES = 3;
 
 /** Notes what a new site record changes. Returns null if there is nothing to note. */
 export function withNewRecord(site: Site, before: SiteRecord, after: SiteRecord, now: number): Site | null {
@@ -28,11 +32,23 @@ function withChangedValues(site: Site, before: Values, after: Values, now: numbe
   });
   if (news.length === 0) return null;
   const times = news.flatMap(([bundle]) => (old.get(bundle) === next.get(bundle) ? [] : [[bundle, now] as const]));
+  const earlier = times.map(([bundle]): [string, EarlierValues[]] => {
+    const from = ownValue(site.valuesSince, bundle) ?? before.number;
+    const replaced = { hash: hashOf(old.get(bundle)), from, until: after.number };
+    const all = [...(ownValue(site.earlierValues, bundle) ?? []), replaced].slice(-MAX_EARLIER_VALUES);
+    const newest = hashOf(next.get(bundle));
+    return [bundle, all.map((each) => ({ ...each, areBack: each.hash === newest }))];
+  });
   return {
     ...site,
+    ...(earlier.length > 0 && { earlierValues: { ...site.earlierValues, ...Object.fromEntries(earlier) } }),
     valuesSince: { ...site.valuesSince, ...Object.fromEntries(news) },
     valuesChangedAt: { ...site.valuesChangedAt, ...Object.fromEntries(times) },
   };
+}
+
+function hashOf(values = ""): string {
+  return sha256Hex(Buffer.from(values)).slice(0, 16);
 }
 
 /**

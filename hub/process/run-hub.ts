@@ -181,6 +181,7 @@ export async function runHub(
       writer,
       state,
       repository: counters.countPolls({ poll }),
+      readFiles: (bundle, version) => repository.filesOf(bundle, version),
       trouble,
       observe: () => ({
         connected: bus.connections(),

@@ -1,10 +1,13 @@
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import { compareVersionOrder } from "../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError } from "../../shared/errors.ts";
 import { keepMarkOf } from "../../shared/kubernetes/keep-marks.ts";
 import type { Json, KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { replicasOfWorkloads } from "../../shared/kubernetes/runs-pods.ts";
+import type { VersionContent as VersionFiles } from "../../shared/mirror/compare-versions.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { checkedStops } from "../../shared/promotion/stopped-changes.ts";
 import { backendsOf, needsOf, offersOf } from "../../shared/render/losses.ts";
 import type { BlobChunk, Source, VersionRef } from "../../shared/source/source.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";
@@ -70,12 +73,10 @@ export async function checkFiles(
   version: { ref: VersionRef; digest: string },
   root: TrustedRoot,
 ): Promise<AppError | VersionContent> {
-  const { ref, digest } = version;
-  const document = await source.manifest(ref);
-  if (sha256Hex(document.body) !== digest) {
-    return new AppError("digest", "the source changed the content of an id", { where: `${ref.branch} ${ref.id}` });
-  }
-  const { files, overlays = [] } = verifyManifest(document, name, root).manifest;
+  const { ref } = version;
+  const manifest = await manifestOf(source, name, version, root);
+  if (manifest instanceof AppError) return manifest;
+  const { files, overlays = [] } = manifest;
   const expected = new Map(files.map((file) => [file.path, startFile(file)]));
   const [replicas, offers, needs]: [Json[], string[], Set<string>] = [[], [], new Set()];
   for await (const chunk of source.blobs(ref, files)) {
@@ -89,6 +90,34 @@ export async function checkFiles(
   const [missing] = expected.keys();
   if (missing === undefined) return { replicas, offers, needs: [...needs] };
   return new AppError("digest", "this file is missing", { where: `bundles/${name} files/${missing}` });
+}
+
+/** Returns the verified files of a version. Throws the reason if the source does not have them. */
+export async function readFiles(
+  source: Source,
+  name: string,
+  version: { ref: VersionRef; digest: string },
+  root: TrustedRoot,
+): Promise<VersionFiles> {
+  const manifest = await manifestOf(source, name, version, root);
+  if (manifest instanceof AppError) throw manifest;
+  const downloads = new Map(manifest.files.map((file) => [file.path, startFile(file)]));
+  for await (const { path, bytes } of source.blobs(version.ref, manifest.files)) {
+    const download = downloads.get(path);
+    if (download !== undefined) addChunk(download, bytes);
+  }
+  return { manifest, files: [...downloads].map(([path, download]) => ({ path, bytes: finishFile(download).bytes })) };
+}
+
+async function manifestOf(
+  source: Source,
+  name: string,
+  { ref, digest }: { ref: VersionRef; digest: string },
+  root: TrustedRoot,
+): Promise<AppError | BundleManifest> {
+  const document = await source.manifest(ref);
+  if (sha256Hex(document.body) === digest) return verifyManifest(document, name, root).manifest;
+  return new AppError("digest", "the source changed the content of an id", { where: `${ref.branch} ${ref.id}` });
 }
 
 /** Returns the object of a file with its last chunk, and null with the earlier chunks. */
@@ -144,6 +173,7 @@ async function readVersion(
       logSites: manifest.logs?.sites ?? null,
       repair: manifest.repair ?? null,
       actions: manifest.actions,
+      checkedStops: checkedStops(origin.inputs),
       filesChecked: false,
       publication: { createdAt, signedBy, source: { repo, commit, path } },
     };

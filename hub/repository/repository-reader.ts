@@ -1,11 +1,13 @@
 import { delegationFor } from "../../shared/contract/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
+import type { VersionContent as VersionFiles } from "../../shared/mirror/compare-versions.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { signedDocuments, siteOfPath } from "../../shared/repository/document-files.ts";
 import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
-import { checkFiles, readVersions } from "./bundle-versions.ts";
+import { checkFiles, readFiles, readVersions } from "./bundle-versions.ts";
+import { isLaneEarly } from "./early-lane.ts";
 import { type PollResult, pollResult } from "./poll-result.ts";
 import type {
   AcceptedHead,
@@ -105,6 +107,16 @@ export class RepositoryReader {
       heads,
       recordBranches.every((branch) => this.readHeads.get(branch) === heads.get(branch)),
     );
+  }
+
+  /** Reads the files of a version that a poll has accepted. Call it only between two polls. */
+  async filesOf(bundle: string, version: string): Promise<VersionFiles> {
+    const { root } = this;
+    const published = this.bundles.get(bundle)?.get(version);
+    if (root === null || published === undefined)
+      throw new AppError("not-found", `the fleet repository has no ${bundle} ${version}`);
+    if (published.kind === "refused") throw published.error;
+    return await readFiles(this.options.source, bundle, published, root);
   }
 
   /** People may delete the branch of a bundle that no rollout file names any more. */
@@ -263,9 +275,18 @@ export class RepositoryReader {
     const files = await this.fetch((source) => source.files(head, "rollouts"));
     const paths = files.map(({ path }) => path).filter((path) => /\.ya?ml$/.test(path));
     const lastCommits = await this.fetch((source) => source.lastCommits(head, paths));
-    this.mainCommits = await this.fetch((source) => source.versions(head));
+    const commits = await this.fetch((source) => source.versions(head));
     // A Git head is `<branch>@<commit>`.
-    this.rollouts = readRolloutFiles(files, head.slice(head.lastIndexOf("@") + 1), root, lastCommits);
+    const rollouts = readRolloutFiles(files, head.slice(head.lastIndexOf("@") + 1), root, lastCommits);
+    for (const [name, file] of rollouts) {
+      if (file.kind === "refused" || file.spec.lane === undefined) continue;
+      const named = this.bundles.get(file.spec.bundle)?.get(file.spec.version);
+      if (named?.kind !== "accepted") continue;
+      const built = named.publication.source;
+      if (await this.fetch((source) => isLaneEarly(source, name, file, built, commits))) file.isLaneEarly = true;
+    }
+    this.mainCommits = commits;
+    this.rollouts = rollouts;
   }
 
   /** Before a rollout may use a version, all of its files are fetched and verified. */

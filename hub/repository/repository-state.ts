@@ -20,6 +20,10 @@ export interface FleetSource extends Source {
   files(head: string, folder: string): Promise<{ path: string; bytes: Uint8Array }[]>;
   /** Returns the commit that last changed each file, by path, as far as it is known. */
   lastCommits(head: string, paths: readonly string[]): Promise<ReadonlyMap<string, FileCommit>>;
+  /** Maps the names in a folder of a commit of `main` to their ids, or is null if it is unknown. */
+  entries(commit: string, folder: string): Promise<ReadonlyMap<string, string> | null>;
+  /** Returns null if this commit of `main` has no such file. */
+  fileAt(commit: string, path: string): Promise<Uint8Array | null>;
 }
 
 /** Git does not verify the name and the address of an author. */
@@ -131,6 +135,8 @@ export type BundleVersion =
       /** The repairs that the version allows, or null if it allows none. */
       repair?: BundleManifest["repair"] | null;
       actions?: BundleManifest["actions"];
+      /** Names the stopped versions that its release has compared it with. */
+      checkedStops?: readonly string[];
       filesChecked: boolean;
       publication: Publication;
     } & Partial<VersionContent>)
@@ -174,4 +180,6 @@ export type RolloutFile = {
   move: AuthorizedContent | null;
   /** This is left out unless `skerry apply` has let versions wait for the rollout. */
   waiting?: WaitingFile;
+  /** Is set if the file's lane is meant for a version that the file does not name yet. */
+  isLaneEarly?: true;
 } & ({ kind: "read"; spec: Rollout; where(pointer: string): string } | { kind: "refused"; error: AppError });

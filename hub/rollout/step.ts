@@ -4,13 +4,13 @@ import { followFile, followSteps, judgeLateSites, rolloutWithStable } from "./de
 import type { Desired } from "./desired/desired-version.ts";
 import { type Blocker, restorePause, withoutEndedPasses } from "./facts/blockers.ts";
 import { type BundleFacts, bundleFacts, type HubFacts, type RunFacts } from "./facts/bundle-facts.ts";
-import { siteState, valuesOfRunSince } from "./facts/evidence.ts";
+import { getsNewValues, hasOldValuesBack, siteState, valuesOfRunSince } from "./facts/evidence.ts";
 import type { SiteCounts } from "./facts/site-counts.ts";
 import { begin, type GateContext, passGate, type Transition } from "./gates/pass-gates.ts";
 import { nextRunCheck } from "./gates/run-next-check.ts";
 import { withChangedRun, withoutEndedFailures } from "./gates/shared-failures.ts";
 import type { RunOutlook } from "./model/outlook.ts";
-import { withoutProof } from "./model/purpose.ts";
+import { withOldValuesAt, withoutProof } from "./model/purpose.ts";
 import { enterWave, hasPause, isFinal, openWave, type Run, servesOnlyLateSites, withPause } from "./model/run.ts";
 import { exposureOf, pendingProgress, type SiteProgress, UPDATING } from "./model/site-progress.ts";
 import { standingsOf } from "./progress/behind.ts";
@@ -168,20 +168,24 @@ function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undef
   if (open === null) return run;
   let wave = open;
   const outdated: [string, SiteProgress][] = [];
+  // The waves of these sites have no proof already.
+  const awaited = new Set(run.purpose.kind === "return" ? run.purpose.withNewValues?.sites : []);
   let hasNewValues = false;
+  const back = new Set<string>();
   for (const id of changed ?? fleet.keys()) {
     const member = fleet.get(id);
     if (member === undefined || (member.site.valuesSince ?? member.recordFloors) === undefined) continue;
     const [site, progress] = [siteState(member, run.target.bundle), run.sites.get(id)];
     if (progress === undefined) continue;
     const since = valuesOfRunSince(run, site);
-    hasNewValues ||= (site.item?.record ?? since) < since;
+    hasNewValues ||= getsNewValues(run, site) && !awaited.has(id);
+    if (awaited.has(id) && hasOldValuesBack(run, site)) back.add(id);
     if (progress.assignedAt === null || site.sent?.run !== run.id || site.sent.record >= since) continue;
     outdated.push([id, { ...pendingProgress(progress.wave, now), ...exposureOf(progress) }]);
     wave = Math.min(wave, progress.wave);
   }
   // A rollback run normally skips the soaks, but no site has proved these new values.
-  const purpose = hasNewValues ? withoutProof(run.purpose) : run.purpose;
+  const purpose = hasNewValues ? withoutProof(run.purpose) : withOldValuesAt(run.purpose, run.plan, back);
   if (outdated.length === 0 && purpose === run.purpose) return run;
   const promotedWaves = run.promotedWaves.filter((index) => index < wave);
   return { ...enterWave(run, wave, now), purpose, promotedWaves, sites: run.sites.with(outdated) };

@@ -179,7 +179,8 @@ export interface HubPort {
   logs(command: LogCommand): Promise<SiteLogs>;
   /** Asks the site. A change is audited before it is sent, and output before it is returned. */
   operate(command: OperationCommand): Promise<OperationOutcome>;
-  pollRepository(): void;
+  /** With the id of a commit that somebody waits for, only the first call has an effect. */
+  pollRepository(awaited?: string): void;
   /**
    * Carries out a command, and resolves with its run once the run is stored. Throws `not-found` for
    * an unknown run, and `usage` with the reason if the run does not allow the verb.

@@ -29,19 +29,19 @@ export function changedFields(before: VersionContent, after: VersionContent): Ma
 }
 
 /**
- * Names the changes from `good` to `stopped` that `next` has too. A change that `stable` has is
- * left out, because it has passed all waves since.
+ * Names the changes from `good` to `stopped` that `next` has too. A change is left out if one of
+ * the `accepted` versions has it, such as the stable version, which has passed all waves since.
  */
 export function keptChanges(
   next: VersionContent,
   { stopped, good }: { stopped: VersionContent; good: VersionContent },
-  stable: VersionContent | null = null,
+  ...accepted: readonly (VersionContent | null)[]
 ): string[] {
   const ofNext = partsOf(next);
-  const ofStable = stable === null ? null : partsOf(stable);
+  const ofAccepted = accepted.flatMap((version) => (version === null ? [] : [partsOf(version)]));
   const kept = objectChanges(partsOf(good), partsOf(stopped))
     .filter((change) => has(ofNext, change))
-    .filter((change) => ofStable === null || !has(ofStable, change));
+    .filter((change) => !ofAccepted.some((parts) => has(parts, change)));
   return [...new Set(kept.map(({ label }) => label))];
 }
 

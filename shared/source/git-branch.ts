@@ -28,6 +28,8 @@ const MAX_COMMITS = 1_000;
 const MAX_ANCESTORS = 5_000;
 const TEXT_MAX_CHARS = 200;
 const MAX_LINKS = 200;
+/** The titles of so many commits of a merged branch are read. */
+const MAX_BROUGHT = 30;
 /** How many commits are searched for the last change of a file. */
 const MAX_HISTORY = 200;
 /** These depths are tried if `main` is too large, and the server allows no partial fetch. */
@@ -106,10 +108,28 @@ export class GitBranch {
     const commits: (GitCommit & { subject: string })[] = [];
     for (let id: string | undefined = commit; id !== undefined && commits.length < limit;) {
       const { message, author, parent }: git.CommitObject = await this.#readCommit(id);
-      const subject = (message.split("\n", 1)[0] ?? "").slice(0, TEXT_MAX_CHARS);
       const links = this.#options.branch === "main" ? withBody(await this.#linksOf(message, parent[1]), message) : null;
-      commits.push({ commit: id, subject, ...authorOf(author), ...(links && { links }) });
+      commits.push({ commit: id, subject: subjectOf(message), ...authorOf(author), ...(links && { links }) });
       id = parent[0] !== undefined && this.#objects.has(parent[0]) ? parent[0] : undefined;
+    }
+    return commits;
+  }
+
+  /** Returns the history with the commits that each merge has brought into the branch. */
+  async historyWithMerged(commit: string): Promise<(GitCommit & { subject: string })[]> {
+    const commits = await this.history(commit);
+    const known = new Set(commits.map((each) => each.commit));
+    // A branch may be merged several times, and each commit belongs to the first of these merges.
+    for (const { links } of commits.toReversed()) {
+      if (links?.merged === undefined) continue;
+      links.brought = [];
+      let id: string | undefined = links.merged;
+      while (id !== undefined && !known.has(id) && this.#objects.has(id) && links.brought.length < MAX_BROUGHT) {
+        const { message, parent }: git.CommitObject = await this.#readCommit(id);
+        links.brought.push({ id, subject: subjectOf(message) });
+        known.add(id);
+        id = parent[0];
+      }
     }
     return commits;
   }
@@ -183,6 +203,24 @@ export class GitBranch {
       id = previous;
     }
     return changes;
+  }
+
+  /** This fetches no commit, because a server need not send one that is on no branch. */
+  async entries(commit: string, folder: string): Promise<[name: string, id: string][] | null> {
+    if (!this.#objects.has(commit)) return null;
+    const list = async (oid: string): Promise<git.TreeEntry[]> => {
+      await this.#fetchMissing([oid]);
+      return await this.#readTree(oid);
+    };
+    return await this.readAt(commit, [], async () => {
+      let entries = await list((await this.#readCommit(commit)).tree);
+      for (const name of folder === "" ? [] : folder.split("/")) {
+        const inside = entries.find(({ path, type }) => path === name && type === "tree");
+        if (inside === undefined) return null;
+        entries = await list(inside.oid);
+      }
+      return entries.map(({ path, oid }): [string, string] => [path, oid]);
+    });
   }
 
   async clear(): Promise<void> {
@@ -354,6 +392,10 @@ function isCorruption(error: unknown): boolean {
   if (error instanceof AppError) return error.code === "malformed";
   const { syscall, code } = error as NodeJS.ErrnoException;
   return syscall === undefined || code === "ENOENT";
+}
+
+function subjectOf(message: string): string {
+  return (message.split("\n", 1)[0] ?? "").slice(0, TEXT_MAX_CHARS);
 }
 
 function authorOf({ name, email }: git.CommitObject["author"]): Pick<GitCommit, "name" | "email"> {

@@ -50,6 +50,11 @@ export interface GitCalls {
   log: { params: BranchCommit; result: (GitCommit & { subject: string })[] };
   /** Says whether `ancestor` is in the commit's history, or gives null if that history is cut. */
   contains: { params: BranchCommit & { ancestor: string }; result: boolean | null };
+  /**
+   * Lists the names and ids of what a folder contains directly. The result is null if the folder
+   * does not exist, or if the commit has not been fetched.
+   */
+  entries: { params: BranchCommit & { folder: string }; result: [name: string, id: string][] | null };
   /** Reads the first `maxBytes` bytes of a file. The result is null if the file does not exist. */
   read: { params: BranchCommit & { path: string; maxBytes: number }; result: Uint8Array | null };
   /**

@@ -51,6 +51,8 @@ async function run(repository: GitRepository, call: GitCall): Promise<GitCalls[k
       return repository.contains(call);
     case "changed":
       return repository.changed(call);
+    case "entries":
+      return repository.entries(call);
     case "files":
       return repository.files(call);
     default:

@@ -54,7 +54,7 @@ export class GitRepository {
   }
 
   log({ branch, commit }: Params<"log">): Result<"log"> {
-    return this.#branch(branch).readAt(commit, [], () => this.#branch(branch).history(commit));
+    return this.#branch(branch).readAt(commit, [], () => this.#branch(branch).historyWithMerged(commit));
   }
 
   contains({ branch, commit, ancestor }: Params<"contains">): Result<"contains"> {
@@ -63,6 +63,10 @@ export class GitRepository {
 
   changed({ branch, commit, paths }: Params<"changed">): Result<"changed"> {
     return this.#branch(branch).readAt(commit, [], () => this.#branch(branch).lastChanges(commit, paths));
+  }
+
+  entries({ branch, commit, folder }: Params<"entries">): Result<"entries"> {
+    return this.#branch(branch).entries(commit, folder);
   }
 
   read({ branch, commit, path, maxBytes }: Params<"read">): Result<"read"> {

@@ -18,6 +18,13 @@ export interface FleetFiles {
    * left out.
    */
   lastCommits(head: string, paths: readonly string[]): Promise<ReadonlyMap<string, GitCommit>>;
+  /**
+   * Maps the names in a folder to their ids, at a commit in the history of `main` that was read
+   * last. Returns null if there is no such commit or folder.
+   */
+  entries(commit: string, folder: string): Promise<ReadonlyMap<string, string> | null>;
+  /** Reads a file at such a commit, or returns null if the commit has no such file. */
+  fileAt(commit: string, path: string): Promise<Uint8Array | null>;
   /** Says whether a commit is in the head's history, or returns null if that cannot be known. */
   contains(head: string, commit: string): Promise<boolean | null>;
 }
@@ -138,6 +145,11 @@ export function gitSource(options: GitSourceOptions): Source & FleetFiles {
       return files;
     },
     lastCommits: async (head, paths) => new Map(await git.call("changed", { ...parseHead(head), paths })),
+    entries: async (commit, folder) => {
+      const entries = await git.call("entries", { branch: "main", commit, folder });
+      return entries && new Map(entries);
+    },
+    fileAt: (commit, path) => git.call("read", { branch: "main", commit, path, maxBytes: FLEET_FILE_MAX_BYTES }),
     contains: (head, ancestor) => git.call("contains", { ...parseHead(head), ancestor }),
     close: () => git.close(),
   };

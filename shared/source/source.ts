@@ -68,6 +68,8 @@ export interface VersionRef {
 export interface CommitLinks {
   /** This is the last commit of the branch that the commit merges. */
   merged?: string | undefined;
+  /** Lists the commits that a merge has brought, newest first. */
+  brought?: { id: string; subject: string }[];
   /** Says what a merge is about, if its subject only names a branch. */
   title?: string | undefined;
   /** This is the beginning of the message below its subject, in which people name tickets. */

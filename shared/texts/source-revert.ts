@@ -6,7 +6,7 @@ export function sourceRevertCommand({
   bundle,
   to,
   versions,
-}: Pick<BundleRevertView, "bundle" | "to" | "versions">): string | null {
+}: Pick<BundleRevertView, "bundle" | "to"> & { versions: readonly string[] }): string | null {
   if (to === null || versions.length === 0) return null;
   return shellLine("skerry", "bundle", "revert", bundle, ...versions, "--to", to);
 }

@@ -3,7 +3,7 @@
  * best in `npm run sim`. Such a plan is never refused, and has no empty wave.
  */
 
-import { PLANNED_FAILURE, type Rollout } from "../contract/documents/rollout.ts";
+import { isEmergency, PLANNED_FAILURE, type Rollout } from "../contract/documents/rollout.ts";
 import { ownValue } from "../own-value.ts";
 import { chooseSites } from "./choose-sites.ts";
 import { minCount } from "./percent.ts";
@@ -46,7 +46,7 @@ export function autoWaves(
   const testers = testersAmong(eligible, cargo);
   const waves: PlannedWave[] = [];
   const taken = new Set<PlanSite>();
-  for (const trial of spec.lane === "emergency" ? [] : trialsFor(testers.length, eligible.length, cargo)) {
+  for (const trial of isEmergency(spec) ? [] : trialsFor(testers.length, eligible.length, cargo)) {
     const free = testers.filter((member) => !taken.has(member));
     const count = trial.upTo(taken.size) - taken.size;
     const isFirst = waves.length === 0;
@@ -66,7 +66,7 @@ export function autoWaves(
 
 /** Returns the settings with the pace of planned waves, unless the file has its own pace. */
 export function withPlannedPace(spec: Rollout, { waves }: Pick<Plan, "waves">): Rollout {
-  if (spec.waves !== "auto" || spec.lane === "emergency") return spec;
+  if (spec.waves !== "auto" || isEmergency(spec)) return spec;
   const sites = waves.reduce((sum, wave) => sum + wave.sites.length, 0);
   const concurrent = spec.pace?.concurrent ?? Math.max(MIN_CONCURRENT, minCount("2%", sites));
   return { ...spec, pace: { ...spec.pace, concurrent } };

@@ -1,6 +1,6 @@
 import type { FleetExport } from "../contract/api/fleet-export.ts";
 import type { Forecast } from "../contract/api/forecast.ts";
-import type { Rollout } from "../contract/documents/rollout.ts";
+import { isEmergency, type Rollout, withEffectiveLane } from "../contract/documents/rollout.ts";
 import { compareVersionOrder, durationMs, shortenDigest } from "../contract/documents/schema-types.ts";
 import { hashValues } from "../render/values-hash.ts";
 import { soonerAdvice } from "../texts/forecast-text.ts";
@@ -35,20 +35,19 @@ export function plannedTarget(spec: Rollout, { versions }: FleetExport): Target 
 /** Says when a run with this plan could go on, if its file were pushed at `now`. */
 export function planForecast(spec: Rollout, target: Target, plan: Plan, fleet: FleetExport, now: number): Forecast {
   const sites = new Map(fleet.sites.map((site) => [site.id, site]));
-  const isEmergency = spec.lane === "emergency";
   const isStable = (fleet.timing?.completed ?? []).some(({ digest }) => digest === target.digest);
   return forecastOf({
-    ...spec,
+    ...withEffectiveLane(spec),
     ...(target.delays && { delays: target.delays }),
     hasBegun: false,
     from: startOf(spec, target, fleet, now),
-    freezes: (isEmergency ? [] : (fleet.timing?.freezes ?? [])).map(({ from, until }) => ({
+    freezes: (isEmergency(spec) ? [] : (fleet.timing?.freezes ?? [])).map(({ from, until }) => ({
       from: Date.parse(from),
       until: until === null ? null : Date.parse(until),
     })),
     waves: plan.waves.map((wave) => ({
       ...wave,
-      soakSeconds: isEmergency ? 0 : wave.soakSeconds,
+      soakSeconds: isEmergency(spec) ? 0 : wave.soakSeconds,
       lacksApproval: approvalsAfter(spec, wave.name) > 0,
       sites: wave.sites.flatMap((id) => {
         const site = sites.get(id);
@@ -65,14 +64,10 @@ export function soonerSentences(rollout: string, { waves }: Pick<Rollout, "waves
   return [`${soonerAdvice(rollout, first.name)}.`];
 }
 
-function startOf(
-  { lane, windows, after = [] }: Rollout,
-  { digest }: Target,
-  { timing }: FleetExport,
-  now: number,
-): Course["from"] {
+function startOf(spec: Rollout, { digest }: Target, { timing }: FleetExport, now: number): Course["from"] {
+  const { windows, after = [] } = spec;
   if (timing?.isPaused) return "person";
-  if (lane === "emergency") return "approval";
+  if (isEmergency(spec)) return "approval";
   if (timing?.suspectsClock && windows !== undefined) return "person";
   const ends = after.map(({ rollout, soak = "0" }) => {
     const run = timing?.completed.find((each) => each.rollout === rollout && each.digest === digest);

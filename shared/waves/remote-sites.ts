@@ -1,7 +1,7 @@
 /** This file says what it means for a plan that owners or visitors decide at some of its sites. */
 
 import type { FleetExport } from "../contract/api/fleet-export.ts";
-import type { Rollout } from "../contract/documents/rollout.ts";
+import { isEmergency, type Rollout } from "../contract/documents/rollout.ts";
 import { listFirst } from "../list-first.ts";
 import { quorumSize } from "./percent.ts";
 import type { Plan } from "./plan.ts";
@@ -12,7 +12,7 @@ type PlannedSite = Pick<FleetExport["sites"][number], "id" | "labels" | "owner" 
 const YEAR_MS = 366 * 86_400_000;
 
 export function remoteSiteNotes(
-  spec: Pick<Rollout, "quorum" | "windows" | "lane">,
+  spec: Pick<Rollout, "quorum" | "windows" | "version" | "lane" | "laneVersion">,
   { waves }: Pick<Plan, "waves">,
   fleet: readonly PlannedSite[],
   now: number,
@@ -35,7 +35,7 @@ export function remoteSiteNotes(
     const isShort = free < connected.length && free < quorumSize(spec.quorum, connected.length);
     return isShort ? [`wave ${name} reaches its quorum only if the owners of its sites let the version start`] : [];
   });
-  const ofRollout = openingsOf(spec.lane === "emergency" ? [] : spec.windows, []);
+  const ofRollout = openingsOf(isEmergency(spec) ? [] : spec.windows, []);
   const neverMeets = ({ owner, labels }: PlannedSite): boolean => {
     const ofOwner = openingsOf(owner?.windows, []);
     for (let at = now; at < now + YEAR_MS;) {

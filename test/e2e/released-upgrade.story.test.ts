@@ -70,6 +70,7 @@ async function upgrade(release: Release): Promise<{ hub: Engine; clock: FakeCloc
     fleet: roots[0]?.root.document.fleet ?? "",
     state: new EngineState(await finishUpgrade(stored, { ...common, records }), roots, records),
     repository: { poll: async () => null },
+    readFiles: () => Promise.reject(new Error("these versions have no files")),
     assignKey: keys.assign,
     lifetimeMs: 30 * DAY_MS,
     pollMs: DAY_MS,

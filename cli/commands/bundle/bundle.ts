@@ -20,6 +20,7 @@ import { fetchOrigin, isIncomplete, openRepository } from "../../git/repository.
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { querySites } from "../../inspect/site-query.ts";
 import { printSites } from "../../inspect/site-table.ts";
+import { waitForMain } from "../../inspect/wait-for-main.ts";
 import { buildWorkTree } from "../../lock/build-work-tree.ts";
 import { withBundleYaml } from "../../lock/first-bundle-yaml.ts";
 import { updateLock } from "../../lock/update-lock.ts";
@@ -144,12 +145,14 @@ export function bundleCommand(context: CliContext): Command {
 
 function bundleWhereCommand(context: CliContext): Command {
   const command = new Command("where")
-    .description("list the sites that run a version, and why they do not run a newer one")
-    .argument("<name@version>")
+    .description("list the sites that run an application or one version of it, and why they do not run a newer one")
+    .argument("<name[@version]>")
     .addOption(outputOption());
   return withHubAddress(command).action(async (reference: string, options: HubOptions & OutputOption) => {
-    const [bundle, version] = parseVersion(reference);
-    const sites = await querySites(new HubClient(context, options), { bundle, version });
+    const [bundle, version] = dnsLabel.safeParse(reference).success ? [reference] : parseVersion(reference);
+    const hub = new HubClient(context, options);
+    await waitForMain(context, hub);
+    const sites = await querySites(hub, { bundle, version });
     if (sites.length === 0 && !wantsData(options.output)) return context.print(`no site runs ${reference}`);
     printSites(
       context,

@@ -7,6 +7,7 @@ import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { endsSeenByClient } from "../../inspect/ends-soon.ts";
 import { readStatus } from "../../inspect/read-status.ts";
+import { waitForMain } from "../../inspect/wait-for-main.ts";
 import { withHubOptions } from "../options.ts";
 import { statusData } from "./status-data.ts";
 import { statusLines } from "./status-text.ts";
@@ -18,6 +19,7 @@ export function fleetStatusCommand(context: CliContext): Command {
   );
   return withHubOptions(command).action(async (options: HubOptions & OutputOption) => {
     const hub = new HubClient(context, options);
+    await waitForMain(context, hub);
     if (wantsData(options.output)) {
       const { findings, ...fleet } = await hub.sites();
       return context.printData(

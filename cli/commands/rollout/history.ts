@@ -9,6 +9,7 @@ import { formatTime, incompleteText } from "../../../shared/texts/time-text.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { readEvents } from "../../inspect/read-events.ts";
+import { waitForMain } from "../../inspect/wait-for-main.ts";
 import type { Cell } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
 import { withHubOptions } from "../options.ts";
@@ -29,6 +30,7 @@ export function rolloutHistoryCommand(context: CliContext): Command {
     .option("--last <number>", "how many runs", parseCount, 5);
   return withHubOptions(command).action(async (name: string, options: HubOptions & OutputOption & { last: number }) => {
     const hub = new HubClient(context, options);
+    await waitForMain(context, hub, { concern: [name] });
     const { runs, completeSince } = await hub.get(rolloutDetails, `/api/v1/rollouts/${encodeURIComponent(name)}`);
     const shown = runs.slice(0, options.last);
     const start = shown.at(-1)?.startedAt;

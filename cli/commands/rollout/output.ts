@@ -26,6 +26,8 @@ function standingLines(rollout: RolloutView): string[] {
   const text = standingText(rollout);
   return [
     ...(text === null ? [] : [`rollout ${rollout.name}: ${text}`]),
+    ...(rollout.waiting === undefined ? [] : [`${rollout.waiting.message} ${rollout.waiting.next}`]),
+    ...(rollout.ignoredLane === undefined ? [] : [rollout.ignoredLane]),
     ...(rollout.warnings ?? []).map(({ title, message, next }) => `warning: ${title}. ${message} ${next}`),
   ];
 }
@@ -36,8 +38,8 @@ export function runLine(run: RunView, now: number): string {
   return withLocalTimes(whatHappened(run), now) + forecast;
 }
 
-function titleOf({ id, bundle, version, removes }: RunView): string {
-  return `${id} ${bundle} ${removes ? "removal" : version}`;
+function titleOf({ id, bundle, version, removes, isEmergency }: RunView): string {
+  return `${id} ${bundle} ${removes ? "removal" : version}${isEmergency ? " (emergency)" : ""}`;
 }
 
 /** It matters more that a run was reverted than that a newer run has followed it. */
@@ -104,6 +106,7 @@ export function runDetails(
     "",
     ...(rollout === undefined ? [] : standingLines(rollout)),
     `started ${atTime(startedAt, now)}, ${run.phase} since ${formatTime(since, now)}${run.back ? ", a rollback run" : ""}`,
+    ...(run.isEmergency ? ["in the emergency lane: it skips planned waves, soaks, windows and freezes"] : []),
     ...(hubValues.length === 0 ? [] : [`values ${hubValues.join(" ")}`]),
     ...formatTable([["WAVE", "STATE", "SITES", "OUTCOMES", "GATE"], ...rows]),
     ...(run.suspended ?? []).map(({ site, ...each }) => `${site}: ${withLocalTimes(describeSuspension(each), now)}`),

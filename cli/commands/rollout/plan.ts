@@ -3,7 +3,7 @@ import { basename, dirname, join, relative } from "node:path";
 import { Command } from "commander";
 import { type FleetExport, fleetExport } from "../../../shared/contract/api/fleet-export.ts";
 import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
-import { type Rollout, writtenWaves } from "../../../shared/contract/documents/rollout.ts";
+import { isEmergency, type Rollout, writtenWaves } from "../../../shared/contract/documents/rollout.ts";
 import { dnsLabel } from "../../../shared/contract/documents/schema-types.ts";
 import { validate } from "../../../shared/contract/documents/validate.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
@@ -155,7 +155,7 @@ function planLines(
       ? []
       : [`the hub has not read this ${removes ? "removal" : "version"} yet: the plan takes it as the newest`]),
     ...(isPublished || Object.keys(spec.values).length === 0 ? [] : ["its values are not checked yet"]),
-    ...(spec.lane === "emergency" ? ["first 2 people must approve: this is an emergency"] : []),
+    ...(isEmergency(spec) ? ["first 2 people must approve: this is an emergency"] : []),
     ...(spec.prepare?.approveTakeover ? ["a person must approve each takeover that would change a site"] : []),
     ...waves.flatMap(({ name, sites, soakSeconds }) => {
       const soak = soakSeconds === 0 ? "" : `, soak: ${formatExactDuration(soakSeconds)}`;

@@ -14,6 +14,7 @@ import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
 import { outlastHub } from "../../inspect/outlast-hub.ts";
+import { unreadPush, waitForMain, waitUntilRead } from "../../inspect/wait-for-main.ts";
 import { withHubOptions } from "../options.ts";
 import { printCommits } from "./commits.ts";
 import { rolloutsNamed } from "./names.ts";
@@ -58,7 +59,9 @@ export function rolloutLsCommand(context: CliContext): Command {
     .option("--commit <hash|words>", "say how far this commit of main has come, and when it can be everywhere");
   return withHubOptions(command).action(async (options: HubOptions & OutputOption & { commit?: string }) => {
     if (options.commit !== undefined) return printCommits(context, options.commit, options);
-    const { rollouts, runs } = await new HubClient(context, options).rollouts({ last: 1 });
+    const client = new HubClient(context, options);
+    await waitForMain(context, client);
+    const { rollouts, runs } = await client.rollouts({ last: 1 });
     const latest = rollouts
       .filter(({ removed }) => removed !== true)
       .map((rollout) => ({
@@ -82,6 +85,8 @@ export function rolloutStatusCommand(context: CliContext): Command {
   const command = statusCommand("status", "show a run; exit code 0: completed, 1: stopped, 3: in progress");
   return command.action(async (name: string, options: StatusOptions) => {
     const client = new HubClient(context, options);
+    // The push may add a rollout, so the names are looked up afterwards.
+    if (isAboutLatest(options)) await waitUntilRead(context, client);
     const names = await rolloutsNamed(client, name);
     const all: RolloutStatus[] = [];
     for (const each of options.run === undefined ? names : [ownerOf(options.run, names)])
@@ -97,6 +102,10 @@ export function rolloutStatusCommand(context: CliContext): Command {
   });
 }
 
+function isAboutLatest({ run, version, commit }: StatusOptions): boolean {
+  return (run ?? version ?? commit) === undefined;
+}
+
 function ownerOf(run: string, rollouts: readonly string[]): string {
   return rollouts.find((name) => run.replace(/-\d+$/, "") === name) ?? (rollouts[0] as string);
 }
@@ -108,6 +117,44 @@ interface RolloutStatus {
 }
 
 async function statusOf(
+  context: CliContext,
+  client: HubClient,
+  name: string,
+  options: StatusOptions,
+): Promise<RolloutStatus> {
+  const missing = isAboutLatest(options) ? await missingRun(context, client, name) : null;
+  if (missing === null) return statusOfRun(context, client, name, options);
+  const { words, code, before } = missing;
+  if (before === undefined || wantsData(options.output)) return { data: { words }, lines: [words], code };
+  const { lines } = await statusOfRun(context, client, name, { ...options, run: before });
+  return { data: { words }, lines: [words, "", "This is the run before:", ...lines], code };
+}
+
+/** Returns null unless the rollout's latest run is older than what was pushed. */
+async function missingRun(
+  context: CliContext,
+  client: HubClient,
+  name: string,
+): Promise<{ words: string; code: number; before: string | undefined } | null> {
+  const unread = await unreadPush(context, client, [name]);
+  const list = await client.rollouts({ rollout: name, last: 1 });
+  const run = list.runs.findLast(({ rollout }) => rollout === name);
+  if (unread !== null) return { words: unread.message, code: IN_PROGRESS, before: run?.id };
+  const { refused, isWaiting } = list.rollouts.find((rollout) => rollout.name === name) ?? {};
+  if (refused == null || run === undefined) return null;
+  if (isWaiting) return { words: refused, code: IN_PROGRESS, before: run.id };
+  return hidesRefusal(run) ? { words: noRunStarts(refused).message, code: 1, before: run.id } : null;
+}
+
+/**
+ * A refused file pauses an unfinished run, but a completed one looks like a success. A person
+ * starts a run with only site records by hand, and may do so while the file is stopped.
+ */
+function hidesRefusal(run: RunView): boolean {
+  return run.phase === "completed" && !run.recordsOnly;
+}
+
+async function statusOfRun(
   context: CliContext,
   client: HubClient,
   name: string,
@@ -142,8 +189,7 @@ export async function watchRollout(
   options: StatusOptions & { for?: number },
 ): Promise<number> {
   const client = new HubClient(context, options);
-  const isLatest = (options.run ?? options.version ?? options.commit) === undefined;
-  const readRun = isLatest ? () => findNextRun(client, name) : runReader(client, name, options);
+  const readRun = isAboutLatest(options) ? latestRunReader(context, client, name) : runReader(client, name, options);
   const end = performance.now() + (options.for ?? Number.POSITIVE_INFINITY);
   const began = performance.now();
   let reasonsUntil = began;
@@ -219,6 +265,16 @@ function statusLine(run: RunView | string, now: number): string {
   return typeof run === "string" ? run : runLine(run, now);
 }
 
+/** The returned function reads no run until the hub has read what this checkout has pushed. */
+function latestRunReader(context: CliContext, client: HubClient, name: string): () => Promise<RunView | string> {
+  let isRead = false;
+  return async () => {
+    const unread = isRead ? null : await unreadPush(context, client, [name]);
+    isRead = unread === null;
+    return unread?.message ?? (await findNextRun(client, name));
+  };
+}
+
 /**
  * Returns the latest run, or a message if the hub still waits for the version of a newer run.
  * Throws if that run has completed, but the file has changed since and starts no run.
@@ -228,8 +284,7 @@ async function findNextRun(client: HubClient, name: string): Promise<RunView | s
   const { refused, isWaiting } = list.rollouts.find((rollout) => rollout.name === name) ?? {};
   if (refused != null && isWaiting) return withCause(refused, list);
   const run = runIn(list, name);
-  // A person starts a run with only site records by hand, and may do so while the file is stopped.
-  if (refused != null && run.phase === "completed" && !run.recordsOnly) throw noRunStarts(refused);
+  if (refused != null && hidesRefusal(run)) throw noRunStarts(refused);
   return run;
 }
 

@@ -9,6 +9,7 @@ import { REPEATED_REQUEST, resumesLateSites } from "../../../shared/texts/verb-e
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { siteIdAtHub } from "../../inspect/site-names.ts";
+import { waitForMain } from "../../inspect/wait-for-main.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { rolloutsNamed } from "./names.ts";
 import { runLine } from "./output.ts";
@@ -56,6 +57,7 @@ export function rolloutVerbCommands(context: CliContext): Command {
     if (verb === "approve") command.option("--site <site>", "approve only the takeover of this site");
     withVerbOptions(command).action(async (name: string, options: RunVerbOptions) => {
       const client = new HubClient(context, options);
+      if (options.run === undefined) await waitForMain(context, client, takesBundle ? {} : { concern: [name] });
       const names = takesBundle ? await rolloutsNamed(client, name) : [name];
       if (names.length === 1) await changeRun(context, client, verb, names[0] as string, options);
       else await changeAll(context, client, verb, { bundle: name, names }, options);

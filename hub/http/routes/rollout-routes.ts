@@ -47,7 +47,9 @@ const LIST = readRoute({
       (id ?? run.id) === run.id &&
       (phase === "open" ? OPEN_PHASES.includes(run.phase.kind) : (phase ?? run.phase.kind) === run.phase.kind);
     const snapshot = last === undefined ? await hub.readWithArchived(isWanted) : hub.read();
-    return rolloutList(snapshot, { commit, isWanted, last });
+    const list = rolloutList(snapshot, { commit, isWanted, last });
+    if (commit !== undefined && list.commit?.read === false) hub.pollRepository(commit);
+    return list;
   },
 });
 

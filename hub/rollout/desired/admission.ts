@@ -15,12 +15,12 @@ import { isReady, preparesFirst } from "../facts/dry-run.ts";
 import {
   assignmentOfRun,
   failureOf,
+  getsNewValues,
   hasBegun,
   originOf,
   recordOfRun,
   requestFor,
   type SiteState,
-  valuesOfRunSince,
   valuesSince,
   waitsAfterUpgrade,
 } from "../facts/evidence.ts";
@@ -343,11 +343,17 @@ export function hasProved(
   site: SiteState,
   history: History,
 ): boolean {
-  const { rollout, target } = run;
-  const { member, item } = site;
+  return hasProvedVersion(run, site, history) && !getsNewValues(run, site);
+}
+
+/** Is like `hasProved`, but does not look at the site's values. */
+export function hasProvedVersion(
+  { rollout, target }: Pick<Run, "rollout" | "target">,
+  { member }: SiteState,
+  history: History,
+): boolean {
   const version = versionKey(target);
   if (stopsReaching(history, version, rollout).length > 0) return false;
-  if (item !== undefined && item.record < valuesOfRunSince(run, site)) return false;
   return (
     commitsOf(member.site, target.bundle).some((commit) => versionKey(commit) === version) ||
     completionsOf(history, target).some(({ selector }) => selector && matchesLabels(selector, member.labels))

@@ -20,6 +20,7 @@ import { isPause, reasonOf } from "../status/reasons.ts";
 import { describeStop } from "../status/run-status.ts";
 import { completedAt, type History, stopsOf } from "./history.ts";
 import { comesAfter } from "./lineage.ts";
+import { runAgainstStops } from "./stopped-versions.ts";
 
 /**
  * A blocker is a reason why a run may not give its version to further sites. `resume` ends the
@@ -36,7 +37,17 @@ export interface Blocker {
 
 /** A run does not store these reasons. They follow from the files, the fleet and other runs. */
 type ReasonOfFleet = Reason<
-  "fleet" | "freeze" | "file" | "mirror" | "elsewhere" | "stopped" | "staging" | "after" | "queued"
+  | "fleet"
+  | "freeze"
+  | "file"
+  | "mirror"
+  | "elsewhere"
+  | "stopped"
+  | "staging"
+  | "after"
+  | "queued"
+  | "stopped-change"
+  | "comparing"
 >;
 
 function blockerWithId(id: string, reason: ReasonOfFleet): Blocker {
@@ -123,6 +134,7 @@ function ownBlockers(run: Run, facts: BlockerFacts): Blocker[] {
     ...invalidFile(run, facts),
     ...precedingRollouts(run, facts),
     ...stops,
+    ...(stops.length === 0 ? stoppedChanges(run, facts) : []),
     ...unavailableVersion(run, facts),
   ];
   return all.filter(({ id }) => !run.passes.includes(id));
@@ -215,6 +227,19 @@ function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
   if (stopped === undefined) return [];
   const { id, rollout } = stopped;
   return [blockerWithId(`stopped ${id}`, { kind: "stopped", ...WHOLE_RUN, rollout, message: describeStop(stopped) })];
+}
+
+/** A run that has begun goes on during the comparison, which takes seconds unless Git is down. */
+function stoppedChanges(run: Run, { history, now }: BlockerFacts): Blocker[] {
+  const { due, kept } = runAgainstStops(run, history, now);
+  const [first] = kept;
+  if (first !== undefined) {
+    const stopped = kept.map((each) => each.stopped.version);
+    const figures = { stopped, good: first.good.version, changes: first.changes };
+    return [blockerWithId(`stopped-change ${stopped}`, { kind: "stopped-change", ...WHOLE_RUN, ...figures })];
+  }
+  if (due.length === 0 || run.stage.kind !== "planned") return [];
+  return [blockerWithId("comparing", { kind: "comparing", ...WHOLE_RUN })];
 }
 
 function unavailableVersion(run: Run, { unavailable }: BlockerFacts): Blocker[] {

@@ -153,11 +153,12 @@ function byPrecedence(a: RunFacts, b: RunFacts): number {
   );
 }
 
-function historyKeyOf({ id, begunAt, stage, revert, alsoReverted, abort, superseded, inherits }: Run): string {
+function historyKeyOf(run: Run): string {
+  const { id, begunAt, stage, revert, alsoReverted, abort, superseded, inherits, acceptedStops } = run;
   const reverted =
     revert &&
     `${revert.because.kind} ${revert.covers} ${revert.term} ${revert.finishedAt} ${revert.isAborted} ${revert.isLocal} ${revert.keepsValuesSince}`;
-  return `${id} ${begunAt} ${stage.kind === "completed" && stage.at} ${reverted} ${alsoReverted.length} ${abort?.at} ${superseded?.by} ${inherits && JSON.stringify(inherits)}`;
+  return `${id} ${begunAt} ${stage.kind === "completed" && stage.at} ${reverted} ${alsoReverted.length} ${abort?.at} ${superseded?.by} ${inherits && JSON.stringify(inherits)} ${acceptedStops?.length}`;
 }
 
 /** Builds the facts from scratch, for commands and previews that have no earlier pass to reuse. */

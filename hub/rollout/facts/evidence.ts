@@ -4,7 +4,7 @@ import { describeSuspensions, suspensionsOf } from "../../../shared/contract/mes
 import type { ErrorCode } from "../../../shared/errors.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { cloneProblem } from "../../fleet/clones.ts";
-import { versionKey } from "../../fleet/commits.ts";
+import { commitsOf, isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned, FleetMember, Site } from "../../fleet/site.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
@@ -91,6 +91,23 @@ export function recordOfRun(run: RunWithPlan, site: SiteOfBundle): number {
 /** Returns the number of the oldest site record that has the values that the run gives the site. */
 export function valuesOfRunSince(run: RunWithPlan, site: SiteOfBundle): number {
   return keptRecord(run, site) ?? valuesSince(site);
+}
+
+export function getsNewValues(run: RunWithPlan & Pick<Run, "target">, site: SiteState): boolean {
+  const { item } = site;
+  return item !== undefined && item.record < valuesOfRunSince(run, site) && !hasOldValuesBack(run, site);
+}
+
+/**
+ * Returns true if the site's newest record has values again that the site runs, or has had with the
+ * run's version. A revert in Git makes a new site record, but its values are the old ones.
+ */
+export function hasOldValuesBack({ target }: Pick<Run, "target">, { member, bundle, item }: SiteState): boolean {
+  const same = ownValue(member.site.earlierValues, bundle)?.filter(({ areBack }) => areBack) ?? [];
+  if (same.length === 0) return false;
+  const withVersion = commitsOf(member.site, bundle).filter((commit) => isSameVersion(commit, target));
+  const records = [item, ...withVersion].flatMap((each) => each?.record ?? []);
+  return same.some(({ from, until }) => records.some((record) => from <= record && record < until));
 }
 
 /**

@@ -21,6 +21,8 @@ export interface History {
   /** Maps each version to the newest run that had it. */
   lastRuns: ReadonlyMap<string, AnyRun>;
   rollouts: ReadonlyMap<string, RolloutRecord>;
+  /** Lists the runs in which a person has accepted the changes of stopped versions. */
+  accepting: readonly AnyRun[];
   /** Holds the short digests of the versions that remove the bundle. */
   removals: ReadonlySet<string>;
   /** If this is false, no site has to be checked for a rollback. */
@@ -80,7 +82,8 @@ export function historyOf(runsOfBundle: Iterable<AnyRun>, deleted: ReadonlySet<s
     }),
   );
   const removals = new Set(runs.flatMap(({ target }) => (target.removes ? shortenDigest(target.digest) : [])));
-  return { stops, completions, lastRuns, rollouts, removals, hasReverts: all.some(({ revert }) => revert) };
+  const accepting = runs.filter(({ acceptedStops }) => acceptedStops !== undefined);
+  return { stops, completions, lastRuns, rollouts, accepting, removals, hasReverts: all.some(({ revert }) => revert) };
 }
 
 /** Returns undefined for a run that a hub before 0.5.0 has archived. */

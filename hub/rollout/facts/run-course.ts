@@ -1,12 +1,18 @@
 /** This file tells `skerry apply` whether the run of a rollout file should be left to finish. */
 import type { CourseState, CourseView } from "../../../shared/contract/api/promotion.ts";
+import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import { versionKey } from "../../fleet/commits.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import type { Reason } from "../model/reason.ts";
 import { isStopped } from "../model/run.ts";
 import type { SeenRollout } from "../model/seen-rollout.ts";
+import { phaseSince } from "../status/phase.ts";
 import { findingOf, rowOf } from "../status/reasons.ts";
+import { precedingOf } from "./blockers.ts";
+import { type History, stopsOf } from "./history.ts";
 import { rolloutRecord } from "./rollout-record.ts";
+import { stoppedVersions } from "./stopped-versions.ts";
 
 /** Shops that are closed for a long weekend come back within this time. */
 const STALLED_AFTER_MS = 3 * 86_400_000;
@@ -19,23 +25,51 @@ export interface CourseFacts {
   runs: readonly AnyRun[];
   /** Lists what holds the last of these runs. */
   heldBy: readonly Reason[];
+  /** This is the history of the rollout's bundle. */
+  history: History;
   now: number;
 }
 
 /** Returns null if the rollout has had no run. */
 export function courseOf(facts: CourseFacts): CourseView | null {
-  const { file, now } = facts;
+  const { file, history, now } = facts;
   const runs = facts.runs.filter((run) => !keepsVersions(run));
   const last = runs.at(-1);
   if (last === undefined) return null;
   const { proven } = rolloutRecord({ name: file.name, isDeleted: false }, runs, []);
   const soaks = soaksOf(last);
+  const state = stateOf(last, facts);
+  const since = troubleSince(state, facts.runs.at(-1) ?? last, last, history);
+  const after = "spec" in last ? precedingOf(last) : [];
+  const stops = stoppedVersions(history, { rollout: file.name, after }, now);
   return {
     version: file.version ?? last.target.version,
-    state: stateOf(last, facts),
+    state,
     isOutrun: soaks > 0 && now - (outrunSince(runs) ?? now) > soaks,
     completed: proven.slice(-MAX_COMPLETED).map(({ target }) => target.version),
+    ...(since !== undefined && { troubleSince: formatTimestamp(since) }),
+    ...(stops.length > 0 && {
+      stops: stops.map(({ stopped, good }) => ({ version: stopped.version, good: good.version })),
+    }),
   };
+}
+
+/**
+ * A revert usually ends trouble that began earlier, and a fix that was merged in between is a fix,
+ * so the earliest sign counts. `newest` may be a run that only brings site records.
+ */
+function troubleSince(state: CourseState, newest: AnyRun, last: AnyRun, history: History): number | undefined {
+  if (state !== "paused" && state !== "suspect" && state !== "stopped" && state !== "fleet-paused") return undefined;
+  const { phase, suspicion } = newest;
+  const stopping = [last, ...stopsOf(history, versionKey(last.target), last.rollout).map(({ run }) => run)];
+  const times = [
+    phase.kind === "paused" ? phase.since : undefined,
+    suspicion?.since,
+    ...(state === "stopped"
+      ? stopping.map(({ milestones, revert, abort }) => milestones?.failed ?? (revert ?? abort)?.at)
+      : []),
+  ].filter((time) => time !== undefined);
+  return times.length === 0 ? phaseSince(newest) : Math.min(...times);
 }
 
 /** Returns the time in ms that the soaks of all waves take. */

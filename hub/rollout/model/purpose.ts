@@ -1,4 +1,5 @@
 import type { FinishedJob } from "../../../shared/contract/api/run-status.ts";
+import type { Plan } from "../../../shared/waves/plan.ts";
 
 /** Says what a run is for. */
 export type Purpose = Release | RollbackRun | SiteRecords;
@@ -10,7 +11,7 @@ interface Release {
 }
 
 /** The file was reverted to a proven version. Sites that have proved it skip the waves. */
-interface RollbackRun {
+export interface RollbackRun {
   /** This is the stored name of a rollback run. */
   kind: "return";
   repeats?: Repeats;
@@ -19,6 +20,11 @@ interface RollbackRun {
    * site records have brought values that no site has proved.
    */
   provenFrom: number | null;
+  /**
+   * These sites lack the proof only because they would get new values, which may still be reverted
+   * too. Without them, the proof would begin at this `provenFrom`.
+   */
+  withNewValues?: { sites: readonly string[]; provenFrom: number } | undefined;
   /** Lists the Jobs that ran at the run's sites and are not undone. */
   jobs: readonly FinishedJob[];
   /** In this term of the hub, a person's `revert` let the sites continue their rollback. */
@@ -98,6 +104,21 @@ export function isProvenWave({ purpose }: HasPurpose, wave: number): boolean {
 /** Returns the same object if the run has no proven wave. */
 export function withoutProof(purpose: Purpose): Purpose {
   return purpose.kind === "return" && purpose.provenFrom !== null ? { ...purpose, provenFrom: null } : purpose;
+}
+
+/** Returns the index of the wave after the last one with these sites, but at least `least`. */
+export function waveAfter({ waves }: Pick<Plan, "waves">, sites: readonly string[], least = 0): number {
+  const wanted = new Set(sites);
+  return Math.max(least, waves.findLastIndex((wave) => wave.sites.some((site) => wanted.has(site))) + 1);
+}
+
+/** Returns the purpose after these sites have got their old values back, or the same object. */
+export function withOldValuesAt(purpose: Purpose, plan: Pick<Plan, "waves">, back: ReadonlySet<string>): Purpose {
+  if (purpose.kind !== "return" || purpose.provenFrom === null || purpose.withNewValues === undefined) return purpose;
+  const { sites: before, provenFrom: least } = purpose.withNewValues;
+  const sites = before.filter((site) => !back.has(site));
+  if (sites.length === before.length) return purpose;
+  return { ...purpose, provenFrom: waveAfter(plan, sites, least), withNewValues: { sites, provenFrom: least } };
 }
 
 export function jobsOfRollbackRun({ purpose }: HasPurpose): readonly FinishedJob[] {

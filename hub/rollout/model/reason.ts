@@ -142,6 +142,12 @@ export interface Figures {
   stopped: Message & { rollout: string | null };
   /** `rollout` precedes the run's rollout, and has stopped the same content with other values. */
   staging: Message & { rollout: string | null };
+  /**
+   * The run's version has changes of the `stopped` versions. `good` came before the first of them,
+   * and `changes` names what is left of that one, or is null if its files cannot be read.
+   */
+  "stopped-change": { stopped: readonly string[]; good: string; changes: readonly string[] | null };
+  comparing: None;
   after: { rollout: string; forSeconds: number | null; soakSeconds: number };
   queued: { first: BlockingRun };
 }

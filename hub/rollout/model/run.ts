@@ -91,8 +91,19 @@ export interface Order {
   startedBy?: string;
   /** Names who wrote the version, in case a pipeline started the run for that person. */
   author?: string;
+  /**
+   * Lists the stopped versions with which the run's version has been compared. It is left out if
+   * the run needs no comparison, such as a rollback run, or if a hub before 0.14.0 has started it.
+   */
+  stopChecks?: readonly StopCheck[];
   /** Says why a person started the run with `start`. A run that a commit started has no reason. */
   reason?: string;
+}
+
+export interface StopCheck {
+  version: string;
+  /** Names the changes of that version which nobody has accepted, or is null if that is unknown. */
+  kept: readonly string[] | null;
 }
 
 /** Holds what people, and the gates on their behalf, have decided about the run. */
@@ -114,6 +125,11 @@ interface Interventions {
   passes: readonly string[];
   /** Has the keys of the losses that a person has accepted in this run, for all of its sites. */
   acceptedLosses?: readonly string[];
+  /**
+   * A person has let the run go on with the changes of these stops. That holds for all runs of the
+   * bundle, or with `isLocal` only for those of this rollout.
+   */
+  acceptedStops?: readonly { id: string; isLocal?: true }[];
   /** Names the other rollouts whose failures with the same version have paused this run. */
   failedIn?: readonly string[];
   /**

@@ -24,7 +24,10 @@ export type RolloutChange =
       seen: SeenRollout;
       target: Target;
       /** `reason` is set if a person starts a run from an unchanged file. */
-      order: Pick<Run, "spec" | "startedBy" | "author" | "committedAt" | "isOfApply" | "hasWaited" | "reason">;
+      order: Pick<
+        Run,
+        "spec" | "startedBy" | "author" | "committedAt" | "isOfApply" | "hasWaited" | "reason" | "stopChecks"
+      >;
       /** Is true if the file named a lower version before, whether or not that started a run. */
       wentUp: boolean;
       /** Returns the file and line of a JSON pointer. */
@@ -105,13 +108,15 @@ function start(change: Start, hub: HubFacts, fleet: Fleet, now: number): Applied
   const refused = (result: RolloutChange) => ({ runs: last === undefined ? [] : [replaced(last)], result });
   // A file that started no run may have been reverted further than it goes up again now.
   const wasPassed = last?.alsoReverted.some((each) => isSameVersion(each.target, target)) === true;
-  const liftsStops =
+  const asksForVersion =
     order.reason !== undefined ||
     goesUp(last, target, history) ||
     (change.wentUp &&
       (last !== undefined || own.length === 0) &&
       (wasPassed || !(last && isEarlier(last, target, history))));
-  const reason = liftsStops || last === undefined ? null : whyNoRun(last, target, history);
+  // Nobody has asked again for a version whose turn has come, and it may have been stopped since.
+  const liftsStops = asksForVersion && order.hasWaited === undefined;
+  const reason = asksForVersion || last === undefined ? null : whyNoRun(last, target, history);
   if (reason !== null)
     return refused({ kind: "stopped", seen: { ...seen, refused: reason }, message: reason, code: null });
   const id = nextRunId(rollout, own.at(-1));

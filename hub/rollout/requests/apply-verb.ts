@@ -5,6 +5,7 @@ import { isGuardedTakeover } from "../desired/wait-for-takeover.ts";
 import { type Blocker, isResumable } from "../facts/blockers.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { nextRetry, siteState } from "../facts/evidence.ts";
+import { withStopsAccepted } from "../facts/stopped-versions.ts";
 import { stopsBy } from "../facts/stops.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { withConfirmation } from "../model/purpose.ts";
@@ -49,7 +50,7 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
   const blockers = facts.runs.get(id)?.blockers ?? [];
   // `promote` and `retry` end the pause of a gate. Without such a pause, they act like `resume`.
   const pastItsGate = () =>
-    hasPause(run, "gate") ? withoutGatePause(run, now) : withoutFirstBlocker(run, blockers, facts, fleet);
+    hasPause(run, "gate") ? withoutGatePause(run, now) : withoutFirstBlocker(run, blockers, command, facts, fleet);
   // A limited role must not narrow a stop that already reaches all rollouts.
   const isLocal = command.lacksSites === true && stopsBy(run)[0]?.isLocal !== false;
   const reach = isLocal ? { isLocal } : {};
@@ -61,7 +62,7 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
       return { run: withPause(run, pause), news: isShown ? null : `${id} paused` };
     }
     case "resume": {
-      const resumed = withoutFirstBlocker(run, blockers, facts, fleet);
+      const resumed = withoutFirstBlocker(run, blockers, command, facts, fleet);
       // Sites that crash also fail their gate, so these two pauses are one decision for a person.
       const endsFailures = isPausedByFailures(run) && !hasPause(resumed, "gate");
       return { run: endsFailures ? withoutPauses(resumed, "crashes") : resumed, news: `${id} resumed` };
@@ -129,12 +130,19 @@ function promoted(run: Run, now: number): Run {
 /**
  * Ends all blockers of the first kind that pauses the run. Other kinds must be ended separately.
  */
-function withoutFirstBlocker(run: Run, blockers: readonly Blocker[], facts: BundleFacts, fleet: Fleet): Run {
+function withoutFirstBlocker(
+  run: Run,
+  blockers: readonly Blocker[],
+  { lacksSites }: VerbCommand,
+  facts: BundleFacts,
+  fleet: Fleet,
+): Run {
   const kind = blockers.find(isResumable)?.kind;
   if (kind === undefined) return run;
   if (kind === "restore") return withoutRestorePause(run, facts, fleet);
   if (kind === "gate") return withoutGatePause(run, facts.now);
   if (kind === "person" || kind === "crashes") return withoutPauses(run, kind);
+  if (kind === "stopped-change") return withStopsAccepted(run, facts.history, facts.now, lacksSites === true);
   const ids = blockers.filter((blocker) => blocker.kind === kind).map(({ id }) => id);
   return { ...run, passes: [...run.passes, ...ids] };
 }

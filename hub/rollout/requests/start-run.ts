@@ -4,17 +4,27 @@ import { jobsOfDowngrades } from "../../../shared/waves/finished-jobs.ts";
 import type { Plan } from "../../../shared/waves/plan.ts";
 import { commitsOf, versionKey } from "../../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../../fleet/site.ts";
-import { hasProved } from "../desired/admission.ts";
+import { hasProvedVersion } from "../desired/admission.ts";
 import { precedingOf } from "../facts/blockers.ts";
 import { type BundleFacts, lastRunOf, runOfFile } from "../facts/bundle-facts.ts";
-import { itemOf, siteState } from "../facts/evidence.ts";
+import { getsNewValues, itemOf, siteState } from "../facts/evidence.ts";
 import { completionsOf, type History, stopsReaching } from "../facts/history.ts";
 import { withInherited } from "../facts/lineage.ts";
 import { initialProgress } from "../model/progress-map.ts";
-import { isRollbackRun, keepsVersions, type Purpose, type Repeats, repeatsFor, withRepeats } from "../model/purpose.ts";
+import {
+  isRollbackRun,
+  keepsVersions,
+  type Purpose,
+  type Repeats,
+  type RollbackRun,
+  repeatsFor,
+  waveAfter,
+  withRepeats,
+} from "../model/purpose.ts";
 import {
   isFinal,
   isUnrevertedRollbackRun,
+  isWayOut,
   isWhollyReverted,
   type Order,
   type Run,
@@ -42,7 +52,7 @@ export interface RunOrder extends Order {
  * last run and from the deleted files whose place it takes. Throws the errors of `createPlan`.
  */
 export function startRun(
-  { seed, liftsStops, ...order }: RunOrder,
+  { seed, liftsStops, stopChecks, ...order }: RunOrder,
   facts: BundleFacts,
   fleet: readonly FleetMember[],
 ): Run {
@@ -66,18 +76,15 @@ export function startRun(
   // A person who runs `start` asks for the newest records.
   const preceding = order.reason === undefined ? lastRunOf(facts, past.rollout) : undefined;
   const plan = preceding === undefined ? whole : withKeptRecords(whole, { last: preceding, target }, facts, fleet);
-  const starting = { ...past, plan, startedAt: now };
-  const isProven = (site: string) =>
-    hasProved(starting, siteState(members.get(site) as FleetMember, target.bundle), history);
   const isRenamedRollbackRun = succession.continued.length > 0 && succession.continued.every(isUnrevertedRollbackRun);
   const isRevert = continued
     ? isRollbackRun(continued)
     : isRenamedRollbackRun || (last !== undefined && isRevertInGit(last, target, history));
-  const provenFrom = isRevert ? plan.waves.findLastIndex(({ sites }) => !sites.every(isProven)) + 1 : 0;
+  const proof = isRevert ? proofOf({ ...past, plan, startedAt: now }, members, history) : null;
   const jobs = () => jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]);
   const purpose: Purpose =
-    isRevert && (hasCompleted(past, history) || provenFrom === 0)
-      ? { kind: "return", provenFrom, jobs: jobs(), confirmedIn: null }
+    proof !== null && (hasCompleted(past, history) || proof.provenFrom === 0)
+      ? { kind: "return", ...proof, jobs: jobs(), confirmedIn: null }
       : { kind: "release" };
   const lifts = liftsStops
     ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id)
@@ -88,8 +95,12 @@ export function startRun(
     ? keptPauses({ ...(lastRunOf(facts, rollout) as Run), target: edited.target }, { ...order, purpose })
     : [];
   const sites = initialProgress(plan, now);
+  // A way out must not wait, and a person who asks for a stopped version again knows what it has.
+  const isExempt = isRevert || isWayOut({ purpose, spec: order.spec }) || lifts.length > 0 || repeats !== undefined;
+  const checks = isExempt ? undefined : continued === undefined ? stopChecks : continued.stopChecks;
   const run: Run = {
     ...order,
+    ...(checks && { stopChecks: checks }),
     ...UNTOUCHED,
     spec: withPlannedPace(order.spec, plan),
     purpose: withRepeats(purpose, repeats),
@@ -152,6 +163,23 @@ export function startRunOfRecords(
     sites: initialProgress(plan, now),
   };
   return withKnownLosses(run, [last], fleet);
+}
+
+function proofOf(
+  run: Pick<Run, "rollout" | "target" | "plan" | "startedAt">,
+  members: ReadonlyMap<string, FleetMember>,
+  history: History,
+): Pick<RollbackRun, "provenFrom" | "withNewValues"> {
+  const { plan, target } = run;
+  const stateOf = (site: string) => siteState(members.get(site) as FleetMember, target.bundle);
+  const planned = plan.waves.flatMap(({ sites }) => sites);
+  const ofVersion = waveAfter(
+    plan,
+    planned.filter((site) => !hasProvedVersion(run, stateOf(site), history)),
+  );
+  const sites = planned.filter((site) => getsNewValues(run, stateOf(site)));
+  const provenFrom = waveAfter(plan, sites, ofVersion);
+  return provenFrom === ofVersion ? { provenFrom } : { provenFrom, withNewValues: { sites, provenFrom: ofVersion } };
 }
 
 /** Returns true if the rollout has completed with this target, and no stop has reached it since. */

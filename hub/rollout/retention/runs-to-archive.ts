@@ -1,6 +1,6 @@
 import type { SiteCounts } from "../facts/site-counts.ts";
 import { type ArchivedRun, countedWaves } from "../model/archived-run.ts";
-import { keepsVersions } from "../model/purpose.ts";
+import { keepsVersions, type RollbackRun } from "../model/purpose.ts";
 import { type Run, servesOnlyLateSites } from "../model/run.ts";
 import { runNumber } from "../model/run-id.ts";
 
@@ -41,7 +41,7 @@ function summarize(run: Run): ArchivedRun | null {
   if (phase.kind !== "aborted" && phase.kind !== "superseded") return null;
   return {
     ...kept,
-    purpose: purpose.kind === "return" ? { ...purpose, jobs: [] } : purpose,
+    purpose: purpose.kind === "return" ? { ...withoutSites(purpose), jobs: [] } : purpose,
     slotsTakenAt: [],
     requests: [],
     takeovers: [],
@@ -49,4 +49,8 @@ function summarize(run: Run): ArchivedRun | null {
     selector: spec.sites,
     waves: countedWaves(run),
   };
+}
+
+function withoutSites({ withNewValues: _sites, ...purpose }: RollbackRun): RollbackRun {
+  return purpose;
 }

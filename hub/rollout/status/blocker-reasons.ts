@@ -1,4 +1,6 @@
 /** This part of the table of reasons has those that come from people, files and other rollouts. */
+import { listFirst } from "../../../shared/list-first.ts";
+import { sourceRevertCommand } from "../../../shared/texts/source-revert.ts";
 import { formatProgress } from "../../../shared/texts/time-text.ts";
 import { isRollbackRun } from "../model/purpose.ts";
 import type { Reason, ReasonKind } from "../model/reason.ts";
@@ -8,6 +10,7 @@ import { firstOf } from "./site-texts.ts";
 
 /** Replaces the name of a rollout, run or site that the person may not see. */
 const ANOTHER = "another";
+const NAMED_CHANGES = 3;
 
 /** These reasons name no site, so every role may see them. */
 const OPEN = { effect: "pauses", finding: "run-paused", limited: () => null } as const;
@@ -69,6 +72,26 @@ export const BLOCKER_REASONS = {
     remedy: afterStop,
     limited: limitStop,
   },
+  "stopped-change": {
+    ...FAILING,
+    meaning: "The version still has a change of a reverted or aborted version",
+    cause: keptChange,
+    remedy: ({ stopped, good }, run) => {
+      const takeOut = sourceRevertCommand({ bundle: run.target.bundle, versions: stopped, to: good });
+      return `Take the change out of main with \`${takeOut}\`, and release again. If it is wanted, run ${command("resume", run)}`;
+    },
+    // The names of objects and fields are content, which needs a role for all sites.
+    limited: ({ stopped, good, changes }, own) =>
+      own.seesWholeBundle ? null : { stopped, good, changes: changes && [] },
+  },
+  comparing: {
+    effect: "waits",
+    meaning: "The hub compares the version with those that were reverted or aborted",
+    sentences: () => [
+      "The run waits until the hub has compared its version with the stopped ones, for which it reads the fleet repository",
+    ],
+    limited: OPEN.limited,
+  },
   mirror: {
     effect: "suspends",
     meaning: "The hub's mirror lacks the version",
@@ -105,6 +128,13 @@ export const BLOCKER_REASONS = {
     },
   },
 } satisfies Partial<Rows<ReasonKind>>;
+
+function keptChange({ stopped, changes }: Reason<"stopped-change">, version: string): string {
+  const others = `${stopped.join(" and ")}, which ${stopped.length === 1 ? "was" : "were"} reverted or aborted`;
+  if (changes === null) return `because ${version} may have a change of ${others}, and the hub cannot read their files`;
+  const names = changes.length === 0 ? "" : `: ${listFirst(changes, NAMED_CHANGES)}`;
+  return `because ${version} still has a change of ${others}${names}`;
+}
 
 /** The version is probably bad, so the command that spreads it comes last. */
 function afterStop(_: Reason, run: Run): string {

@@ -72,9 +72,14 @@ function factsOf(snapshot: Snapshot): Facts {
 }
 
 function matches({ id, version, author, links }: MainCommit, search: string): boolean {
-  if (search.length >= 4 && (id.startsWith(search) || links?.merged?.startsWith(search))) return true;
-  const text = [version, links?.title, links?.body, author?.name].join(" ").toLowerCase();
-  return search.split(/\s+/).every((word) => text.includes(word));
+  const brought = links?.brought ?? [];
+  const ids = [id, links?.merged ?? "", ...brought.map((each) => each.id)];
+  if (search.length >= 4 && ids.some((each) => each.startsWith(search))) return true;
+  const texts = [
+    [version, links?.title, links?.body, author?.name].join(" "),
+    ...brought.map(({ subject }) => subject),
+  ];
+  return texts.some((text) => search.split(/\s+/).every((word) => text.toLowerCase().includes(word)));
 }
 
 /** Has for each bundle the folders that a commit has changed. A hotfix has a folder of its own. */

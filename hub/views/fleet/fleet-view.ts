@@ -7,6 +7,7 @@ import type {
   RunView,
   SiteView,
 } from "../../../shared/contract/api/fleet.ts";
+import { isEmergency } from "../../../shared/contract/documents/rollout.ts";
 import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { healthOfState, shownState } from "../../../shared/findings/site-state.ts";
 import { OUTAGE_AFTER_MS } from "../../../shared/findings/status/silence.ts";
@@ -138,6 +139,7 @@ export function rolloutList(snapshot: Snapshot, { commit, isWanted = () => true,
       ...view,
       refused: view.refused ?? whyNoRunOfFile(view, snapshot),
       course: courses.get(view.name),
+      ignoredLane: ignoredLane(view.name, snapshot),
     })),
     runs: runViews(
       wanted.filter((run) => newest.has(run)),
@@ -146,6 +148,15 @@ export function rolloutList(snapshot: Snapshot, { commit, isWanted = () => true,
     ...(commit !== undefined && { commit: commitView(snapshot, commit) }),
     ...(unread !== undefined && { unread }),
   };
+}
+
+function ignoredLane(name: string, { rolloutFiles, runs }: Snapshot): string | undefined {
+  const file = rolloutFiles?.get(name);
+  if (file?.kind !== "read" || file.spec.lane === undefined) return undefined;
+  const isInLane = runs.findLast(({ run }) => run.rollout === name)?.run.spec.lane !== undefined;
+  if (isInLane || (isEmergency(file.spec) && !file.isLaneEarly)) return undefined;
+  const { version, laneVersion = "the next version, because more than that file has changed" } = file.spec;
+  return `The emergency lane in rollouts/${name}.yaml is for ${laneVersion}. To use it for ${version}, write \`laneVersion: ${version}\` there.`;
 }
 
 /** A refused site record is only a warning of the repository, and does not hold a push back. */
@@ -159,9 +170,10 @@ function whyPushIsUnread({ dependencies = [] }: Snapshot): string | undefined {
 /** `commit` may be abbreviated. */
 function commitView({ mainCommits, rolloutFiles }: Snapshot, commit: string): NonNullable<RolloutList["commit"]> {
   const index = mainCommits.findIndex(({ id }) => id.startsWith(commit));
-  const later = new Set(mainCommits.slice(0, Math.max(0, index)).map(({ id }) => id));
+  if (index === -1) return { read: false, changedSince: [], newest: mainCommits[0]?.id };
+  const later = new Set(mainCommits.slice(0, index).map(({ id }) => id));
   const changed = [...(rolloutFiles ?? [])].filter(([, file]) => later.has(file.commit));
-  return { read: index !== -1, changedSince: changed.map(([name]) => name) };
+  return { read: true, changedSince: changed.map(([name]) => name) };
 }
 
 /** The runs must belong to this snapshot. */

@@ -45,7 +45,7 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
     readWithArchived,
     subscribe: (onChange) => hub.subscribe(onChange),
     findPerson: (hash) => hub.findPerson(hash),
-    pollRepository: () => hub.pollRepository(),
+    pollRepository: (awaited) => hub.pollRepository(awaited),
     diff: async (id, hash) => {
       const isShown = (await findRun(id))?.preview?.rows.some(({ diff }) => diff === hash) === true;
       return isShown ? hub.diff(id, hash) : null;

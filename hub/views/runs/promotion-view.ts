@@ -8,6 +8,7 @@ import { inOrderOfAfter } from "../../../shared/repository/order-of-rollouts.ts"
 import type { PathVersion } from "../../../shared/verify/upgrade-path.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import { precedingOf } from "../../rollout/facts/blockers.ts";
+import { historyOf } from "../../rollout/facts/history.ts";
 import { courseOf } from "../../rollout/facts/run-course.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
@@ -30,9 +31,14 @@ export interface Waiting extends WaitingVersion {
 export function courseViews(snapshot: Snapshot): Map<string, CourseView> {
   const runs = Map.groupBy(allRuns(snapshot), ({ rollout }) => rollout);
   const courses = new Map<string, CourseView>();
+  const byBundle = Map.groupBy(allRuns(snapshot), ({ target }) => target.bundle);
+  const histories = new Map([...byBundle].map(([bundle, ofBundle]) => [bundle, historyOf(ofBundle)]));
   for (const file of snapshot.rollouts) {
+    const own = runs.get(file.name) ?? [];
+    const history = histories.get(own.at(-1)?.target.bundle ?? "");
+    if (history === undefined) continue;
     const heldBy = lastRun(file.name, snapshot)?.heldBy ?? [];
-    const course = courseOf({ file, runs: runs.get(file.name) ?? [], heldBy, now: snapshot.now });
+    const course = courseOf({ file, runs: own, heldBy, history, now: snapshot.now });
     if (course !== null) courses.set(file.name, course);
   }
   return courses;

@@ -129,7 +129,16 @@ function headOf(
 ): RevertFacts &
   Pick<
     RunView,
-    "id" | "version" | "digest" | "values" | "startedAt" | "phase" | "since" | "wasReverted" | "versionWasReverted"
+    | "id"
+    | "version"
+    | "digest"
+    | "values"
+    | "startedAt"
+    | "phase"
+    | "since"
+    | "wasReverted"
+    | "versionWasReverted"
+    | "isEmergency"
   > {
   return {
     id: run.id,
@@ -141,6 +150,7 @@ function headOf(
     phase: run.phase.kind,
     since: formatTimestamp(phaseSince(run)),
     ...(run.phase.kind === "superseded" && accounts.isReverted(run) && { wasReverted: true }),
+    ...("spec" in run && run.spec.lane === "emergency" && { isEmergency: true }),
     ...(accounts.revertSince(run) && { versionWasReverted: true }),
   };
 }

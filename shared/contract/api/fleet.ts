@@ -358,7 +358,8 @@ export const runView = z.object({
   /**
    * Lists what keeps the run from giving its version to further sites. The kinds are `person`,
    * `gate`, `elsewhere`, `crashes`, `restore`, `fleet`, `freeze`, `file`, `staging`, `stopped`,
-   * `mirror`, `after` and `queued`, and newer hubs may add kinds. It is left out for archived runs.
+   * `stopped-change`, `comparing`, `mirror`, `after` and `queued`, and newer hubs may add kinds. It
+   * is left out for archived runs.
    */
   blockers: z.exactOptional(z.array(z.object({ kind: z.string() }))),
   /** It is left out for archived runs. */
@@ -504,6 +505,8 @@ export const rolloutView = z.object({
   waiting: z.optional(waitingView),
   /** Only `GET /api/v1/rollouts` has this, and only for a rollout that has had a run. */
   course: z.optional(courseView),
+  /** Is set if the file has a lane that is not for its version, and says what to do. */
+  ignoredLane: z.optional(z.string()),
 });
 
 export const freezeDates = z.object({
@@ -594,6 +597,8 @@ export const rolloutList = z.object({
       read: z.boolean(),
       /** Lists the rollouts whose file a later commit has changed. */
       changedSince: z.array(dnsLabel),
+      /** If `read` is false, this is the newest commit that the hub has read, if there is one. */
+      newest: z.optional(z.string()),
     }),
   ),
   /** Says which fault of the hub can keep it from reading a push. */

@@ -134,6 +134,7 @@ export class HubLab {
       writer,
       state: engineState,
       repository: this.throughMirror(repository, engineState),
+      readFiles: (bundle, version) => reader.filesOf(bundle, version),
       trouble: watch ?? undefined,
       observe: () => ({
         dependencies: this.dependencies,

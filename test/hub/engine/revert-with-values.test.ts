@@ -30,3 +30,45 @@ test.each<[string, (lab: HubLab) => Promise<unknown>]>([
   await lab.pass(20);
   expect(lab.site("s-1").set?.items[0]).toMatchObject({ version: "1.0.0", record: 1 });
 });
+
+/** s-1 runs 1.1.0 with the value 2 in a soak of an hour. s-2 has not got that value yet. */
+async function revertInGit(value: string, order: "records first" | "file first"): Promise<HubLab> {
+  const variables = { TILLS: { default: "1" } };
+  const lab = await hubWithSites(undefined, { variables });
+  onTestFinished(() => lab.end());
+  lab.publish(2, undefined, { variables, floor: [1, 1] });
+  const deploy = async (version: string): Promise<void> => {
+    lab.deploy(rollout(version).replace("8s", version === "1.0.0" && lab.hub.read().runs.length === 0 ? "0s" : "1h"));
+    await lab.pass(20);
+  };
+  const setValues = async (number: number, tills: string): Promise<void> => {
+    for (const [id, ring] of Object.entries({ "s-1": "lab", "s-2": "shop" })) {
+      const site = { id, number, labels: { ring }, bundles: ["pos*"], reportKeys: [line(siteKey(id))] };
+      const record = signedSite({ ...site, values: { pos: { TILLS: tills } } });
+      lab.repository.add(recordBranch(sha256Hex(id)), signedFiles(`sites/${id}.json`, record), "a value");
+    }
+    await lab.pass(7);
+  };
+  await setValues(2, "1");
+  await deploy("1.0.0");
+  await setValues(3, "2");
+  await deploy("1.1.0");
+  if (order === "records first") await setValues(4, value);
+  await deploy("1.0.0");
+  if (order === "file first") await setValues(4, value);
+  await lab.pass(20);
+  return lab;
+}
+
+test.each(["records first", "file first"] as const)(
+  "a rollback run needs no soak for values that a revert in Git brings back (%s)",
+  async (order) => {
+    const lab = await revertInGit("1", order);
+    expect(lab.run("pos-3").run.phase.kind).toBe("completed");
+  },
+);
+
+test("a rollback run soaks with values that no site has had", async () => {
+  const lab = await revertInGit("3", "records first");
+  expect(lab.run("pos-3").heldBy).toMatchObject([{ kind: "soaking" }]);
+});

@@ -23,7 +23,7 @@ it.each<[string, ReasonKind[]]>([
   ["paused-file", ["file"]],
   ["paused-crashes", ["crashes"]],
   ["paused-person", ["person", "fleet", "freeze", "restore", "mirror", "elsewhere", "stopped", "staging"]],
-  ["paused-person", ["restarted", "losses"]],
+  ["paused-person", ["restarted", "losses", "stopped-change"]],
 ])("the label %s stands for %j", (label, kinds) => {
   expect(kinds.map((kind) => labelOf(reason(kind)))).toEqual(kinds.map(() => label));
 });

@@ -37,6 +37,9 @@ export function fleetMemory(): FleetMemory {
           .toSorted((a, b) => (a.path < b.path ? -1 : 1));
       },
       lastCommits: async () => new Map(changed),
+      // No earlier content of `main` is kept here.
+      entries: async () => null,
+      fileAt: async () => null,
     },
   };
 }

@@ -11,7 +11,7 @@ const SITES = [
 ];
 const notes = (waves: string[][], spec: object = {}) => {
   const plan = { waves: waves.map((sites, index) => ({ name: `w${index}`, sites })) } as unknown as Plan;
-  return remoteSiteNotes({ quorum: "50%", ...spec }, plan, SITES, NOW);
+  return remoteSiteNotes({ version: "1.0.0", quorum: "50%", ...spec }, plan, SITES, NOW);
 };
 
 test("a plan names the sites at which people decide", () => {

@@ -1,5 +1,6 @@
 /** `skerry apply` decides from these facts whether a newer version replaces a rollout's run. */
 import { describe, expect, it } from "vitest";
+import { historyOf } from "../../../hub/rollout/facts/history.ts";
 import { courseOf } from "../../../hub/rollout/facts/run-course.ts";
 import type { CourseView } from "../../../shared/contract/api/promotion.ts";
 import { fleetAfter } from "./tables/events.ts";
@@ -15,7 +16,8 @@ function courseAfter(events: string, refused: string | null = null): CourseView 
     .toSorted((a, b) => a.startedAt - b.startedAt);
   const heldBy = hub.decision?.states.find(({ run }) => run.id === runs.at(-1)?.id)?.heldBy ?? [];
   const file = { name: "north", version: hub.files.get("north")?.version ?? null, refused };
-  return courseOf({ file, runs, heldBy, now: hub.now });
+  const history = historyOf([...hub.archive.values(), ...hub.runs.values()]);
+  return courseOf({ file, runs, heldBy, history, now: hub.now });
 }
 
 it("a rollout without a run has no course", () => {

@@ -74,7 +74,13 @@ test("a rollout is outrun only once a run that went well was replaced longer ago
   await push(lab, "1.2.0");
   await later(40);
   await push(lab, "1.3.0");
-  expect(courseOf(lab)).toEqual({ version: "1.3.0", state: "going", isOutrun: false, completed: ["1.0.0"] });
+  expect(courseOf(lab)).toEqual({
+    version: "1.3.0",
+    state: "going",
+    isOutrun: false,
+    completed: ["1.0.0"],
+    stops: [{ version: "1.1.0", good: "1.0.0" }],
+  });
   expect(await later(30)).toMatchObject({ state: "going", isOutrun: true });
   expect(lab.attention()).toEqual([]);
 

@@ -203,8 +203,8 @@ test("a commit of main has the title of what it merges, and the causes that it n
   const source = open();
   expect((await source.versions(await headOf(source, "main"))).map(({ links }) => links)).toEqual([
     { causes: [["pos", request]] },
-    { merged, title: "Print the VAT", causes: [], body: "Print the VAT" },
-    { merged, title: "Round the prices", causes: [] },
+    { merged, title: "Print the VAT", causes: [], body: "Print the VAT", brought: [] },
+    { merged, title: "Round the prices", causes: [], brought: [{ id: merged, subject: "Round the prices" }] },
     undefined,
   ]);
 });

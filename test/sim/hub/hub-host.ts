@@ -154,6 +154,7 @@ export class HubHost {
         writer: lead,
         state: new EngineState(state, state.roots.length === 0 ? [] : [this.root], records),
         repository: counters.countPolls({ poll }),
+        readFiles: () => Promise.reject(new Error("these versions have no files")),
         observe: () => ({
           connected: broker.connections(),
           dependencies: dependencyStates(

@@ -3,6 +3,7 @@
  * is only a model: the content of the folder is a list of numbered changes.
  */
 
+import { historyOf } from "../../../hub/rollout/facts/history.ts";
 import { courseOf } from "../../../hub/rollout/facts/run-course.ts";
 import { oldestFirst } from "../../../hub/rollout/model/archived-run.ts";
 import type { RolloutChange } from "../../../hub/rollout/requests/apply-file.ts";
@@ -108,7 +109,8 @@ export class Team {
     const runs = oldestFirst([...hub.archive.values(), ...hub.runs.values()].filter(({ rollout }) => rollout === name));
     const heldBy = hub.decision?.states.find(({ run }) => run.id === runs.at(-1)?.id)?.heldBy ?? [];
     const file = hub.files.get(name);
-    return file === undefined ? null : courseOf({ file, runs, heldBy, now: hub.now });
+    const history = historyOf([...hub.archive.values(), ...hub.runs.values()]);
+    return file === undefined ? null : courseOf({ file, runs, heldBy, history, now: hub.now });
   }
 
   /** `wanted` is left out if the file needs a new version. */

@@ -59,6 +59,7 @@ export class SimulatedFleet {
       writer: this.#counted(writer),
       state: this.#state,
       repository: this.#repository.follower(),
+      readFiles: () => Promise.reject(new Error("these versions have no files")),
       assignKey: keys.assign,
       lifetimeMs: LIFETIME_MS,
       pollMs: POLL_MS,
