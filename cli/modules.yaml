@@ -250,6 +250,7 @@ records:
 
 # The one list of checks that a version passes. They are pure, and `apply` reads their facts.
 checks:
+  - acceptances.ts
   - agents.ts
   - changed-values.ts
   - check-facts.ts
@@ -262,6 +263,8 @@ checks:
   - moves/check-moves.ts
   - moves/diff-notes.ts
   - moves/find-moves.ts
+  - removal.ts
+  - repeated-failure.ts
   - selected-sites.ts
   - site-content.ts
   - site-values.ts

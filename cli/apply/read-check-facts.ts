@@ -5,14 +5,17 @@ import type { RootDocument } from "../../shared/contract/documents/root.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { askHub } from "../agents/ask-hub.ts";
 import { siteAgents } from "../agents/site-agents.ts";
+import { sourceAt } from "../build/content/source-paths.ts";
 import type { Draft } from "../checkout/draft.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
+import { lastReleased } from "../checks/acceptances.ts";
 import { agentIn, needsAgents } from "../checks/agents.ts";
 import { type CheckFacts, type HubFacts, NO_FACTS, type SiteInputs } from "../checks/check-facts.ts";
 import { runningOthers } from "../checks/differences.ts";
 import { versionsToSearchForJobs } from "../checks/dropped-jobs.ts";
 import { mayLoseSomething } from "../checks/losses.ts";
 import { movesOf } from "../checks/moves/check-moves.ts";
+import { failedRuns } from "../checks/repeated-failure.ts";
 import { isNewToRollouts } from "../checks/selected-sites.ts";
 import { sitesWithFaults } from "../checks/site-values.ts";
 import type { VersionToCheck } from "../checks/version-to-check.ts";
@@ -24,7 +27,7 @@ import { draftOrRecord } from "../release/checks/refused-values.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { type ImageSources, imagesToAskFor, readImageFacts } from "./read-image-facts.ts";
 import { orNull, readNeighbours, readOtherBundles, withRunningVersions } from "./read-other-bundles.ts";
-import { readToolFacts } from "./read-tool-facts.ts";
+import { readToolFacts, readUnsealed } from "./read-tool-facts.ts";
 
 interface ReadOptions {
   /** This is the folder from which the version is built, or null for a promotion. */
@@ -49,7 +52,7 @@ export async function readCheckFacts(
   const receivers = movesOf(version, others).flatMap(({ stage, other }) => (stage === "handed-over" ? other : []));
   const hub = await readHubFacts(context, name, {
     agents: agent !== null || needsAgents(version) || imagesToAskFor(version).length > 0,
-    sites: receivers.length + needNewerAgent.length > 0,
+    sites: receivers.length + needNewerAgent.length + failedRuns(version).length > 0,
   });
   const otherBundles = await Promise.all(
     others.map(async (other) =>
@@ -58,9 +61,11 @@ export async function readCheckFacts(
   );
   return {
     ...(await readToolFacts(signing, roots, version, { draft, root, otherBundles })),
+    releasedAcceptances: await readReleasedAcceptances(repository, version),
     hub,
     images: await readImageFacts(signing, version, { draft, mirror, agents: hub.agents }),
     drafts: await readDrafts(repository, version),
+    unsealed: await readUnsealed(repository, roots, version),
     neighbours: mayHarmNeighbours(version) ? await readNeighbours(repository, name) : [],
     otherBundles,
     versionsWithJobs: await Promise.all(
@@ -87,6 +92,14 @@ async function readHubFacts(
     }
   });
   return facts;
+}
+
+/** If the clone lacks the sources of that version, no name counts as used up. */
+async function readReleasedAcceptances(repository: Repository, version: VersionToCheck): Promise<readonly string[]> {
+  const released = lastReleased(version);
+  if (released === null || version.acceptance.names.length === 0 || !isNewToRollouts(version)) return [];
+  const { commit, path } = released.manifest.source;
+  return (await sourceAt({ folder: repository.folder, treeish: commit, path }))?.acceptance.names ?? [];
 }
 
 function mayHarmNeighbours(version: VersionToCheck): boolean {

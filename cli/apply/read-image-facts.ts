@@ -6,7 +6,7 @@ import { isExampleImage, RegistryClient } from "../build/images/registry-client.
 import type { Draft } from "../checkout/draft.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { type HubFacts, type ImageFacts, NO_FACTS } from "../checks/check-facts.ts";
-import { imageUses } from "../checks/images.ts";
+import { hasSites, imageUses } from "../checks/images.ts";
 import type { VersionToCheck } from "../checks/version-to-check.ts";
 import { type Image, ImagePlatforms } from "../features/images/image-platforms.ts";
 import { imageMirrorOf, type MirrorOptions } from "../features/images/version-images.ts";
@@ -36,6 +36,8 @@ export async function readImageFacts(
   const { commit, path } = after.manifest.source;
   const lock = await readLock(draft ?? { folder: repository.folder, treeish: commit, path });
   const uses = imageUses(version, agents);
+  // Without the hub, any selected site may pull any of the images.
+  const mayPullAll = agents === null && hasSites(version);
   const registries = new RegistryClient(context.env);
   const platforms = new ImagePlatforms(registries);
   const refused = new Map<string, AppError>();
@@ -43,7 +45,8 @@ export async function readImageFacts(
   const ask = async (image: Image): Promise<void> => {
     const own = uses.filter((use) => use.image === image);
     // Sites need no registry for an image in the mirror, and a digest by hand may need a login.
-    const isPulled = settings === undefined && own.length > 0 && Object.values(lock.images).includes(image.digest);
+    const isPulled =
+      settings === undefined && (mayPullAll || own.length > 0) && Object.values(lock.images).includes(image.digest);
     const refusal = isPulled ? await refusalOf(image, registries) : null;
     if (refusal !== null) return void refused.set(image.digest, refusal);
     const hasTravelled = own.some(({ isRunning, platform }) => isRunning && mirrored?.includes(platform));
@@ -54,7 +57,7 @@ export async function readImageFacts(
     }
   };
   await Promise.all(images.map(ask)).finally(() => registries.close());
-  return { mirrored, refused, mismatches };
+  return { digests: images.map(({ digest }) => digest), mirrored, refused, mismatches };
 }
 
 async function refusalOf({ ref, digest }: Image, registries: RegistryClient): Promise<AppError | null> {

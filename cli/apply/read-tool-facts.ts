@@ -9,11 +9,15 @@ import type { SigningContext } from "../checkout/signing-context.ts";
 import type { CheckFacts, OtherBundle } from "../checks/check-facts.ts";
 import { type Findings, mergeFindings } from "../checks/findings.ts";
 import { sharedVariables } from "../checks/moves/check-moves.ts";
+import { sitesWithoutSecrets } from "../checks/site-values.ts";
 import type { VersionToCheck } from "../checks/version-to-check.ts";
 import { verifyImageSignatures } from "../features/images/verify-signatures.ts";
 import { judgeByPolicies } from "../features/policies/enforce-policies.ts";
 import { differentValues } from "../features/secrets/different-values.ts";
+import { readValuesFile } from "../features/secrets/read-values-file.ts";
+import { selects } from "../features/secrets/values-file.ts";
 import { readSignedHistory } from "../git/bundle-history.ts";
+import type { Repository } from "../git/repository.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { orNull } from "./read-other-bundles.ts";
 
@@ -73,4 +77,22 @@ async function warningsOfReleased(
   const { built } = await tryBuild(repository, sources, root, history, after.manifest.version);
   if (built === null) return [];
   return [...built.warnings, ...(await judgeByPolicies(context, repository, built)).warnings];
+}
+
+/** One pull request may add a secret variable and its value, which `skerry apply` then seals. */
+export async function readUnsealed(
+  { folder }: Repository,
+  roots: RootChain,
+  version: VersionToCheck,
+): Promise<CheckFacts["unsealed"]> {
+  const sites = sitesWithoutSecrets(version);
+  const file = sites.length === 0 ? null : await orNull(() => readValuesFile(folder, roots));
+  if (file === null) return new Map();
+  const { name: own } = version.after.manifest;
+  return new Map(
+    sites.map((site) => [
+      site.id,
+      file.entries.filter((entry) => entry.bundle === own && selects(entry, site)).map(({ name }) => name),
+    ]),
+  );
 }

@@ -1,5 +1,6 @@
 /** This file checks that the agents of the sites are new enough for what they get. */
 
+import { isOlderRelease } from "../../shared/contract/api/releases.ts";
 import { OLDEST_AGENT, SAFE_TAKEOVER } from "../../shared/features.ts";
 import { agentVersionOf, isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { refOf } from "../../shared/kubernetes/kube-object.ts";
@@ -7,7 +8,7 @@ import { isAtLeast } from "../../shared/semver.ts";
 import type { SiteAgent } from "../agents/site-agents.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import type { CheckFacts } from "./check-facts.ts";
-import { type Findings, needsHub } from "./findings.ts";
+import { type Findings } from "./findings.ts";
 import { isNewToRollouts, listSites, selectedSites } from "./selected-sites.ts";
 import { contentOf } from "./site-content.ts";
 import type { CheckedRollout, VersionToCheck } from "./version-to-check.ts";
@@ -43,15 +44,17 @@ export function checkMinAgent(version: VersionToCheck, { hub }: CheckFacts): Fin
   const needed = neededAgent(version);
   const selected = needed === null ? [] : selectedSites(version, version.rollouts);
   if (needed === null || selected.length === 0) return {};
-  if (hub.agents === null) return needsHub(`whether a site has an agent before ${needed}, and so refuses this version`);
+  if (hub.agents === null)
+    return { forHub: [`whether a site has an agent before ${needed}, and so refuses this version`] };
   const old = agentsBefore(needed, hub.agents, selected);
   if (old.length === 0) return {};
   const names = listSites(old.map(({ id, agent }) => `${id} (${agent})`));
-  return {
-    warnings: [
-      `these sites have an agent before ${needed}, so they refuse this version and keep what they run: ${names}; upgrade their agents`,
-    ],
-  };
+  const message = `these sites have an agent before ${needed}, so they refuse this version and keep what they run: ${names}`;
+  const fix = "upgrade their agents";
+  // A large fleet always has a few sites that get their next agent late.
+  if (old.length === selected.length) return { harms: [{ kind: "old-agents", subject: needed, message, fix }] };
+  const isKnown = version.baseline.stable?.manifest.minAgent === needed;
+  return isKnown ? { reminders: [`${message}; ${fix}`] } : { warnings: [`${message}; ${fix}`] };
 }
 
 /**
@@ -62,7 +65,7 @@ export function checkTakeovers(version: VersionToCheck, { hub }: CheckFacts): Fi
   const { name } = version.after.manifest;
   const selected = selectedSites(version, firstRollouts(version));
   if (selected.length === 0) return {};
-  if (hub.agents === null) return needsHub(`whether the agents are new enough to take over existing objects safely`);
+  if (hub.agents === null) return { forHub: [`whether the agents can take over existing objects safely`] };
   const old = agentsBefore(SAFE_TAKEOVER, hub.agents, selected).filter(({ committed }) => committed === null);
   if (old.length === 0) return {};
   const message = `these sites have an agent before ${SAFE_TAKEOVER}: ${listSites(old)}. If objects of ${name} exist there already, such an agent deletes their other keys, and cannot restore them after a failure`;
@@ -74,7 +77,7 @@ export function checkTakeovers(version: VersionToCheck, { hub }: CheckFacts): Fi
 export function checkAgentVersion(version: VersionToCheck, { hub, needNewerAgent }: CheckFacts): Findings {
   if (needNewerAgent.length === 0) return {};
   const agent = agentIn(version.after);
-  if (hub.sites === null) return needsHub(`whether a site runs a bundle that needs an agent newer than ${agent}`);
+  if (hub.sites === null) return { forHub: [`whether a site runs a bundle that needs an agent newer than ${agent}`] };
   const ids = new Set(selectedSites(version, version.rollouts).map(({ id }) => id));
   const selected = hub.sites.filter(({ id }) => ids.has(id));
   const warnings = needNewerAgent.flatMap(({ name, version: number, minAgent }) => {
@@ -88,4 +91,14 @@ export function checkAgentVersion(version: VersionToCheck, { hub, needNewerAgent
     );
   });
   return { warnings };
+}
+
+/** A hub works with the agents up to its own release. */
+export function checkHubVersion({ after }: VersionToCheck, { hub }: CheckFacts): Findings {
+  const agent = agentIn(after);
+  if (agent === null) return {};
+  if (hub.version === null) return { forHub: [`whether it is new enough for agent ${agent}`] };
+  if (!isOlderRelease(hub.version, agent)) return {};
+  const message = `agent ${agent} is newer than the hub, which has version ${hub.version} and may not understand it`;
+  return { harms: [{ kind: "newer-agent", subject: agent, message, fix: "upgrade the hub first" }] };
 }

@@ -18,10 +18,14 @@ export interface CheckFacts {
   ofTools: Findings;
   /** The build and the policies give the released version these warnings. */
   releasedWarnings: readonly string[];
+  /** The sources of the released version had these names under `accept`. */
+  releasedAcceptances: readonly string[];
   hub: HubFacts;
   images: ImageFacts;
   /** These are the drafts of the sites whose records lack a value, or have a wrong one. */
   drafts: ReadonlyMap<string, SiteInputs>;
+  /** Names, by site, the secret variables that have a value which is not in its record yet. */
+  unsealed: ReadonlyMap<string, readonly string[]>;
   /** These are the newest versions of all other bundles, if this one may take what they need. */
   neighbours: readonly BundleVersion[];
   /** These bundles have an object that this version adds, drops or marks for a move. */
@@ -41,6 +45,8 @@ export interface HubFacts {
 }
 
 export interface ImageFacts {
+  /** These images have a registry that can be asked. */
+  digests: readonly string[];
   /** The images travel through a mirror for these platforms. It is null without such a mirror. */
   mirrored: readonly string[] | null;
   /** Maps a digest to the error with which the registry has answered for it. */
@@ -80,9 +86,11 @@ export interface OtherBundle {
 export const NO_FACTS: CheckFacts = {
   ofTools: {},
   releasedWarnings: [],
+  releasedAcceptances: [],
   hub: { version: null, agents: null, sites: null },
-  images: { mirrored: null, refused: new Map(), mismatches: new Map() },
+  images: { digests: [], mirrored: null, refused: new Map(), mismatches: new Map() },
   drafts: new Map(),
+  unsealed: new Map(),
   neighbours: [],
   otherBundles: [],
   versionsWithJobs: [],

@@ -4,14 +4,17 @@ import { matchesAnyPattern } from "../../shared/contract/documents/schema-types.
 import { AppError } from "../../shared/errors.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
-import { refusalOf, unaccepted } from "../build/harms.ts";
-import { checkAgentVersion, checkMinAgent, checkTakeovers } from "./agents.ts";
+import { type Harm, refusalOf } from "../build/harms.ts";
+import { lastReleased, openHarms } from "./acceptances.ts";
+import { checkAgentVersion, checkHubVersion, checkMinAgent, checkTakeovers } from "./agents.ts";
 import type { CheckFacts } from "./check-facts.ts";
 import { checkDifferences } from "./differences.ts";
 import { checkDroppedJobs, checkSteps } from "./dropped-jobs.ts";
 import { type Findings, mergeFindings } from "./findings.ts";
 import { checkImages } from "./images.ts";
 import { checkMoves, movesOf } from "./moves/check-moves.ts";
+import { checkRemoval } from "./removal.ts";
+import { checkRepeatedFailure } from "./repeated-failure.ts";
 import { checkRevertedChanges } from "./reverted-changes.ts";
 import { isNewToRollouts } from "./selected-sites.ts";
 import { checkSecretValues, checkValues } from "./site-values.ts";
@@ -20,41 +23,65 @@ import type { CheckResult, VersionToCheck } from "./version-to-check.ts";
 
 type Check = (version: VersionToCheck, facts: CheckFacts) => Findings;
 
-/** These also apply to a version that its rollouts have already, which may get further sites. */
-const OF_CONTENT: readonly Check[] = [checkSources, checkImages, checkSteps];
-
-const OF_CHANGE: readonly Check[] = [
-  checkListing,
-  checkValues,
-  checkSecretValues,
+/** These compare the version with what the sites run. */
+const OF_UPDATE: readonly Check[] = [
+  checkRemoval,
   checkDifferences,
   checkDroppedJobs,
   checkRevertedChanges,
+  checkValues,
+  checkSecretValues,
+];
+
+/** These look at the rollouts, the agents and the other bundles. */
+const OF_FLEET: readonly Check[] = [
+  checkListing,
+  checkRepeatedFailure,
   checkVersionOrder,
   checkMoves,
   checkTakeovers,
   checkMinAgent,
   checkAgentVersion,
+  checkHubVersion,
 ];
+
+/** These also apply to a version that its rollouts have already, which may get further sites. */
+const OF_CONTENT: readonly Check[] = [checkSources, checkImages, checkSteps];
 
 export function checkVersion(version: VersionToCheck, facts: CheckFacts): CheckResult {
   const { acceptance, baseline } = version;
-  const checks = isNewToRollouts(version) ? [...OF_CHANGE, ...OF_CONTENT] : OF_CONTENT;
+  const checks = isNewToRollouts(version) ? [...OF_UPDATE, ...OF_FLEET, ...OF_CONTENT] : OF_CONTENT;
   const found = mergeFindings(checks.map((check) => check(version, facts)));
-  const harms = unaccepted(found.harms, acceptance);
-  const result = {
-    refusals: [...found.errors, ...harms.map((harm) => refusalOf(harm, acceptance))],
-    warnings: [...found.warnings],
+  let ofReleased: readonly Harm[] | undefined;
+  const harms = openHarms(found.harms, acceptance, {
+    accepted: facts.releasedAcceptances,
+    harms: () => (ofReleased ??= harmsOfReleased(version, facts)),
+  });
+  const refusals = [...found.errors, ...harms.map((harm) => refusalOf(harm, acceptance, harm.name))];
+  const excused = (
+    baseline.isKnownGood ? [...found.errors, ...harms.filter((harm) => mattersInRollback(harm, version))] : []
+  ).map(({ where, message }) => (where === undefined ? message : `${where}: ${message}`));
+  const forHub = found.forHub.length === 0 ? [] : [`only the hub knows ${found.forHub.join(", and ")}`];
+  return {
+    refusals: baseline.isKnownGood ? [] : refusals,
+    warnings: [...found.warnings, ...excused],
     reminders: found.reminders.filter((text) => !found.warnings.includes(text)),
     notes: [...found.notes],
     effects: [...found.effects],
-    notChecked: [...found.notChecked],
+    notChecked: [...forHub, ...found.notChecked],
     moves: movesOf(version, facts.otherBundles),
   };
-  if (!baseline.isKnownGood) return result;
-  const excused = [...found.errors, ...harms];
-  const texts = excused.map(({ where, message }) => (where === undefined ? message : `${where}: ${message}`));
-  return { ...result, refusals: [], warnings: [...result.warnings, ...texts] };
+}
+
+/** A rollback is meant to drop the later Jobs, and a site may recreate an object for it. */
+function mattersInRollback({ kind }: Harm, { isPublished }: VersionToCheck): boolean {
+  if (kind === "immutable-field") return !isPublished;
+  return kind !== "skipped-migration" && kind !== "reverted" && kind !== "repeated-failure";
+}
+
+function harmsOfReleased(version: VersionToCheck, facts: CheckFacts): readonly Harm[] {
+  const after = lastReleased(version);
+  return after === null ? [] : OF_UPDATE.flatMap((check) => check({ ...version, after }, facts).harms ?? []);
 }
 
 /** Passes on what the build and the tools have found. A published version has passed the build. */

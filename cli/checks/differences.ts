@@ -16,7 +16,7 @@ import type { Baseline, OtherVersion, VersionToCheck } from "./version-to-check.
 /** Finds what goes wrong at a site that updates from one version to another. */
 function findingsOfUpdate(before: BundleVersion, after: BundleVersion, facts: CheckFacts): Required<Findings> {
   return mergeFindings([
-    { warnings: immutableChanges(before, after) },
+    immutableChanges(before, after),
     { warnings: roomWarnings(before, after) },
     findLosses(before, after, facts.neighbours),
     { harms: unseenChanges(before, after) },

@@ -12,20 +12,21 @@ import type { Harm } from "../build/harms.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import { sitePaths, stepLines } from "../inspect/upgrade-steps.ts";
 import type { CheckFacts } from "./check-facts.ts";
-import { type Findings, needsHub } from "./findings.ts";
+import { type Findings } from "./findings.ts";
 import { isNewToRollouts, listSites } from "./selected-sites.ts";
 import { contentPairs } from "./site-content.ts";
 import type { VersionToCheck } from "./version-to-check.ts";
 
-/** Matches a part of a name that is a number, a version or a hash. */
-const VERSION_OR_HASH = /^(?:v?\d+|(?:rc|alpha|beta)\d*|(?=.*\d)[0-9a-z]{5,}|[0-9a-f]{6,})$/;
+/** Matches a part of a name that is a number, a version, or a hash of Git or of Kubernetes. */
+const VERSION_OR_HASH =
+  /^(?:v?\d+|(?:rc|alpha|beta)\d*|(?=.*\d)[0-9a-f]{4,}|[0-9a-f]{7,}|(?=.*\d)[0-9b-df-hj-np-tv-z]{5,})$/;
 
 /** Names the sites that need steps to the version, and those that have no way to it. */
 export function checkSteps(version: VersionToCheck): Findings {
   const { after, rollouts, fleet, baseline } = version;
   const { name, version: number, from } = after.manifest;
   if (from === undefined || baseline.stable === null || rollouts.length === 0) return {};
-  if (fleet === null) return needsHub(`whether each site has a way to ${number}, which has \`from\``);
+  if (fleet === null) return { forHub: [`whether each site has a way to ${number}, which has \`from\``] };
   const target = { bundle: name, version: number, pair: orderOf(after.manifest), from };
   const paths = rollouts.flatMap(({ name: rollout, spec }) => {
     const selected = fleet.sites.filter(({ labels, barred }) => !barred && matchesLabels(spec.sites, labels));
@@ -71,7 +72,8 @@ export function checkDroppedJobs(version: VersionToCheck, { versionsWithJobs }: 
   const isBeforeStable = ({ manifest }: BundleVersion): boolean =>
     isHigherVersion(stable.manifest.version, manifest.version);
   const unfinished = baseline.others
-    .filter(({ standing }) => standing === "unfinished" || standing === "waiting")
+    // A version may have completed in staging, and still be new to the sites of the last rollout.
+    .filter(({ standing, content }) => standing !== "stopped" && content.manifest.seq > stable.manifest.seq)
     .map(({ content }) => content)
     .filter((content) => content.manifest.version !== after.manifest.version && !undoes(after, content, stable));
   const completed = [stable, ...versionsWithJobs.filter(isBeforeStable).filter((each) => maySitesLack(version, each))];

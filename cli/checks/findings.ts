@@ -11,6 +11,8 @@ export interface Findings {
   notes?: readonly string[];
   effects?: readonly string[];
   notChecked?: readonly string[];
+  /** The hub has left these questions open, such as "whether the images fit the nodes". */
+  forHub?: readonly string[];
 }
 
 export function mergeFindings(all: readonly Findings[]): Required<Findings> {
@@ -25,10 +27,6 @@ export function mergeFindings(all: readonly Findings[]): Required<Findings> {
     notes: texts((each) => each.notes),
     effects: texts((each) => each.effects),
     notChecked: texts((each) => each.notChecked),
+    forHub: texts((each) => each.forHub),
   };
-}
-
-/** `question` is a clause such as "whether the images fit the nodes of the sites". */
-export function needsHub(question: string): Findings {
-  return { notChecked: [`${question}, which only the hub knows`] };
 }

@@ -12,7 +12,7 @@ import type { Harm } from "../build/harms.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import type { CheckFacts, HubFacts, ImageFacts } from "./check-facts.ts";
 import { type Findings, mergeFindings } from "./findings.ts";
-import { listSites, rolloutsWithVersion, selectedSites } from "./selected-sites.ts";
+import { isNewToRollouts, listSites, rolloutsWithVersion, selectedSites } from "./selected-sites.ts";
 import { contentWith } from "./site-content.ts";
 import type { VersionToCheck } from "./version-to-check.ts";
 
@@ -31,8 +31,7 @@ export interface ImageUse {
 
 export function checkImages(version: VersionToCheck, { hub, images }: CheckFacts): Findings {
   const { after } = version;
-  if (images.refused.size + images.mismatches.size === 0) return {};
-  const uses = imageUses(version, hub.agents);
+  const uses = images.mismatches.size === 0 ? [] : imageUses(version, hub.agents);
   const found = after.manifest.images.map((image): Findings => {
     const refusal = images.refused.get(image.digest);
     if (refusal !== undefined) return refusedImage(image, refusal, after);
@@ -40,7 +39,17 @@ export function checkImages(version: VersionToCheck, { hub, images }: CheckFacts
     if (errors.length > 0) return { errors };
     return { harms: uses.filter((use) => use.image === image).flatMap((use) => platformHarms(use, images)) };
   });
-  return mergeFindings(found);
+  const isOpen = hub.agents === null && hasNewImage(version, images) && hasSites(version);
+  return mergeFindings([...found, isOpen ? { forHub: ["whether the new images fit the nodes of the sites"] } : {}]);
+}
+
+export function hasSites(version: VersionToCheck): boolean {
+  return selectedSites(version, rolloutsWithVersion(version)).length > 0;
+}
+
+function hasNewImage(version: VersionToCheck, { digests }: ImageFacts): boolean {
+  const known = new Set(version.baseline.stable?.manifest.images.map(({ digest }) => digest));
+  return isNewToRollouts(version) && digests.some((digest) => !known.has(digest));
 }
 
 /** An image that fits only some of the platforms can travel, and the other sites may not run it. */
@@ -49,13 +58,11 @@ function mirrorErrors({ digest }: Image, { mirrored, mismatches }: ImageFacts): 
   return errors.every((error) => error !== undefined) ? errors.slice(0, 1) : [];
 }
 
-function refusedImage({ ref }: Image, error: AppError, { manifest }: BundleVersion): Findings {
-  if (error.code !== "not-found") return { warnings: [`${ref} could not be checked: ${error.message}`] };
-  return {
-    warnings: [
-      `${error.message}. If the sites get the same answer, the update fails wherever a node lacks the image. Make it available again, or run \`skerry bundle lock ${shellLine(manifest.source.path)}\` to take the tag's present digest`,
-    ],
-  };
+function refusedImage({ ref, digest }: Image, error: AppError, { manifest }: BundleVersion): Findings {
+  if (error.code !== "not-found") return { notChecked: [`whether the registry still has ${ref}: ${error.message}`] };
+  const message = `${error.message}, so the version would fail at each site whose node lacks the image, such as a new one`;
+  const fix = `make it available again, or run \`skerry bundle lock ${shellLine(manifest.source.path)}\` to take the tag's present digest`;
+  return { harms: [{ kind: "missing-image", subject: ref.split("/").at(-1) ?? ref, details: digest, message, fix }] };
 }
 
 function platformHarms({ image, platform, sites, isRunning }: ImageUse, { mismatches }: ImageFacts): Harm[] {

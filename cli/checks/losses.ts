@@ -12,7 +12,8 @@ const SENTENCES: Readonly<Record<ManifestLoss["kind"], (what: string) => string>
   pods: () => "no longer selects any Pod, so its requests would fail",
   port: (port) => `sends its port ${port} to a port that its Pods no longer declare, so these requests may fail`,
   backend: (backend) => `sends requests to ${backend}, which no bundle has`,
-  claim: (claim) => `no longer mounts the claim ${claim}, so it would run without that data`,
+  claim: (claim) =>
+    `no longer mounts the claim ${claim}, and nothing takes it over, so the application would run without that data`,
   needed: (what) => `needs ${what}, which this version deletes, so its next Pod could not start`,
 };
 

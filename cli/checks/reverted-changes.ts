@@ -23,7 +23,7 @@ export function checkRevertedChanges(version: VersionToCheck): Findings {
       ? `has the content of ${subject}, which was reverted or aborted`
       : `still has a change of ${subject}, which was reverted or aborted: ${listFirst(kept, 3)}`;
     const message = subject === number ? `${name} ${number} was reverted or aborted` : `${name} ${number} ${what}`;
-    return [{ kind: "reverted", subject, message, fix: adviceFor(version, stop) }];
+    return [{ kind: "reverted", subject, parts: kept, message, fix: adviceFor(version, stop) }];
   });
   const ofEarlier = baseline.earlierStops
     .filter((stopped) => equalJson(after.manifest, stopped, NO_CONTENT))

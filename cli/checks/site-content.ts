@@ -59,8 +59,7 @@ export function contentOf(version: BundleVersion, selector: LabelSelector): Cont
 
 /** Applies the overlays whose selectors `isSelected` accepts. */
 export function contentWith(version: BundleVersion, isSelected: (sites: LabelSelector) => boolean): Content {
-  const { overlays = [] } = version.manifest;
-  return readerOf(version).contentWith(overlays.filter(({ sites }) => isSelected(sites)));
+  return readerOf(version).contentIf(isSelected);
 }
 
 function readerOf(version: BundleVersion): ContentReader {
@@ -74,6 +73,7 @@ class ContentReader {
   /** Has the overlays of each selector, with their positions in the manifest. */
   readonly #overlays: ReadonlyMap<string, [number, Overlay][]>;
   readonly #contents = new Map<string, Content>();
+  readonly #combinations = new Map<string, Content>();
   readonly #names = new WeakMap<KubeObject, string>();
   readonly #texts = new WeakMap<object, string>();
 
@@ -96,11 +96,19 @@ class ContentReader {
     const known = this.#overlays.has(selector) ? selector : ALL_SITES;
     return this.#contents.getOrInsertComputed(known, () => {
       const entries = [...new Set([ALL_SITES, known])].flatMap((each) => this.#overlays.get(each) ?? []);
-      return this.contentWith(entries.toSorted(([a], [b]) => a - b).map(([, overlay]) => overlay));
+      return this.#contentWith(entries.toSorted(([a], [b]) => a - b).map(([, overlay]) => overlay));
     });
   }
 
-  contentWith(overlays: readonly Overlay[]): Content {
+  /** Thousands of sites have only a few combinations of overlays. */
+  contentIf(isSelected: (sites: LabelSelector) => boolean): Content {
+    const { overlays = [] } = this.#manifest;
+    const selected = [...overlays.entries()].filter(([, { sites }]) => isSelected(sites));
+    const key = selected.map(([index]) => index).join();
+    return this.#combinations.getOrInsertComputed(key, () => this.#contentWith(selected.map(([, overlay]) => overlay)));
+  }
+
+  #contentWith(overlays: readonly Overlay[]): Content {
     const textOf = (value: Json): string => this.#textOf(value);
     try {
       const patched = this.#apply(overlays).filter(

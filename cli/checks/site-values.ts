@@ -2,15 +2,20 @@
 
 import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
+import { matchesLabels } from "../../shared/contract/documents/label-selector.ts";
 import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { sealedValuesOf } from "../../shared/contract/documents/site-secrets.ts";
 import type { VariableDeclaration } from "../../shared/contract/documents/variable.ts";
 import { AppError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
+import { keysWithVariables } from "../../shared/render/secret-variables.ts";
 import { resolveVariables } from "../../shared/render/variable-values.ts";
+import type { Harm } from "../build/harms.ts";
+import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import type { CheckFacts, SiteInputs } from "./check-facts.ts";
-import type { Findings } from "./findings.ts";
+import { type Findings, mergeFindings } from "./findings.ts";
 import { gets, listSites, selectedSites } from "./selected-sites.ts";
+import { contentWith } from "./site-content.ts";
 import type { VersionToCheck } from "./version-to-check.ts";
 
 type Version = Pick<BundleManifest, "name" | "variables">;
@@ -43,13 +48,19 @@ export function checkValues(version: VersionToCheck, { drafts }: CheckFacts): Fi
   const sites = sitesWithFaults(version)
     .map((record) => drafts.get(record.id) ?? record)
     .filter((site) => gets(site, bundle, scope));
-  const warnings = Object.entries(variables).flatMap(([name, { label }]) => {
+  const harms = Object.entries(variables).flatMap(([name, { label }]) => {
     const lacking = sites.filter((site) => newlyLacking(version, site).includes(name));
     if (lacking.length === 0) return [];
     const setting = label === undefined ? `values.${bundle}.${name}` : `the label ${label}`;
-    return `${name} has no value at ${listSites(lacking)}, so they refuse this version; give it a default, or set ${setting} for these sites`;
+    return missingValue(name, lacking, `give it a default, or set ${setting} for these sites`);
   });
-  return { errors: valueErrors(sites.flatMap((site) => newlyRefused(version, site))), warnings };
+  return { errors: valueErrors(sites.flatMap((site) => newlyRefused(version, site))), harms };
+}
+
+/** People may accept this, and set the values after the release, before the site's wave opens. */
+function missingValue(name: string, sites: readonly { id: string }[], fix: string): Harm {
+  const message = `${name} has no value at ${listSites(sites)}, so they would refuse this version`;
+  return { kind: "missing-value", subject: name, message, fix };
 }
 
 function newlyRefused({ after, baseline }: VersionToCheck, site: SiteInputs): RefusedValue[] {
@@ -67,16 +78,41 @@ function newlyLacking({ after: { manifest }, baseline }: VersionToCheck, site: S
     .map(([name]) => name);
 }
 
-export function checkSecretValues({ after, records }: VersionToCheck): Findings {
-  const { name: bundle, scope, secretVariables = [] } = after.manifest;
-  const warnings = secretVariables.flatMap((name) => {
-    const lacking = records.filter(
-      (record) => gets(record, bundle, scope) && sealedValuesOf(record, bundle)[name] === undefined,
+/** Returns the selected sites whose records lack the value of a secret variable. */
+export function sitesWithoutSecrets(version: VersionToCheck): SiteRecord[] {
+  const { name: bundle, secretVariables = [] } = version.after.manifest;
+  if (secretVariables.length === 0) return [];
+  return selectedSites(version, version.rollouts).filter((site) =>
+    secretVariables.some((name) => sealedValuesOf(site, bundle)[name] === undefined),
+  );
+}
+
+/** A site that cannot run the stable version either must not stop an urgent fix. */
+export function checkSecretValues(version: VersionToCheck, { unsealed }: CheckFacts): Findings {
+  const { after, baseline } = version;
+  const { name: bundle, secretVariables = [] } = after.manifest;
+  const sites = sitesWithoutSecrets(version);
+  const found = secretVariables.map((name): Findings => {
+    const lacking = sites.filter(
+      (site) => sealedValuesOf(site, bundle)[name] === undefined && usesSecret(after, site, name),
     );
-    if (lacking.length === 0) return [];
-    return `${name} has no value at ${listSites(lacking)}, so they refuse this version; run \`skerry secret set ${bundle} ${name}\`, or \`skerry secret sign\` if you have widened the scope`;
+    const isNew = (site: SiteRecord): boolean =>
+      !unsealed.get(site.id)?.includes(name) && (baseline.stable === null || !usesSecret(baseline.stable, site, name));
+    const { refused = [], others = [] } = Object.groupBy(lacking, (site) => (isNew(site) ? "refused" : "others"));
+    const fix = `run \`skerry secret set ${bundle} ${name}\``;
+    const warning = `${name} has no value at ${listSites(others)}, so they refuse this version; ${fix}, or \`skerry secret sign\` if you have widened the scope`;
+    return {
+      harms: refused.length === 0 ? [] : [missingValue(name, refused, fix)],
+      warnings: others.length === 0 ? [] : [warning],
+    };
   });
-  return { warnings };
+  return mergeFindings(found);
+}
+
+/** A site whose overlays remove the Secret needs no value. */
+export function usesSecret(version: BundleVersion, { labels }: Pick<SiteRecord, "labels">, name: string): boolean {
+  const { objects } = contentWith(version, (sites) => matchesLabels(sites, labels));
+  return objects.values().some((object) => keysWithVariables(object, [name]).length > 0);
 }
 
 export function needsSiteValue(declaration: VariableDeclaration | undefined): boolean {

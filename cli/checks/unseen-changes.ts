@@ -4,6 +4,7 @@ import {
   type ConfigRead,
   configReadsOf,
   isRestartable,
+  RESTART_ANNOTATION,
   restartAnnotationOf,
 } from "../../shared/render/config-readers.ts";
 import { type Harm, subjectOf } from "../build/harms.ts";
@@ -30,8 +31,17 @@ function harmsOf(name: string, workload: KubeObject, old: Content, next: Content
     const config = `${read.ref.kind} ${read.ref.name}`;
     if (!next.objects.has(formatRef(read.ref)) || dataOf(read, old) === dataOf(read, next)) return [];
     const message = `${name} will not see the change of ${config}, and no wave tests it, because a site cannot restart its Pods`;
-    const fix = "give the new content a new name";
-    return [{ kind: "unseen-change", subject: subjectOf(workload), details: config, message, fix }];
+    const fix = `give the new content a new name. If the application reloads it, annotate the workload with \`${RESTART_ANNOTATION}: "false"\``;
+    return [
+      {
+        kind: "unseen-change",
+        subject: subjectOf(workload),
+        details: config,
+        parts: [dataOf(read, next)],
+        message,
+        fix,
+      },
+    ];
   });
 }
 

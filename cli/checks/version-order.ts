@@ -22,9 +22,13 @@ export function checkVersionOrder(version: VersionToCheck): Findings {
   const removes = (rollout: CheckedRollout): boolean =>
     history.versions.some(({ manifest }) => manifest.version === namedBy(rollout) && manifest.remove === true);
   const others = otherRollouts.filter((rollout) => !removes(rollout));
+  // The hub takes a lower number for a revert, which may not be what a person meant.
+  const ofLower = (version.baseline.isKnownGood && version.isPublished ? [] : left).map(
+    (rollout) => `${rollout.file} now names the lower version ${number}, which reverts ${namedBy(rollout)}`,
+  );
   return {
-    effects: left.map((each) => `${each.file} now names the lower version ${number}, which reverts ${namedBy(each)}`),
     warnings: [
+      ...ofLower,
       ...ofRollback,
       ...skippedVersions(version, others),
       ...withoutFix(version),

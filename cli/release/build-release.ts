@@ -31,6 +31,7 @@ import {
 import { isHalfSigned } from "../checkout/half-signed.ts";
 import { type RolloutOfBundle, rolloutsToRelease } from "../checkout/rollout-files.ts";
 import { readSecondKey, withSecondKey } from "../checkout/second-key.ts";
+import { removalAcceptance } from "../checks/removal.ts";
 import type { CliContext } from "../context.ts";
 import { allVersions, readSignedHistory, type SignedHistory } from "../git/bundle-history.ts";
 import { type Repository, readCommittedText } from "../git/repository.ts";
@@ -278,13 +279,18 @@ const KEPT_IN_REMOVAL: ReadonlySet<string> = new Set([
 async function asRemoval(draft: Draft): Promise<Draft> {
   const file = `${draft.path}/bundle.yaml`;
   const before = (await readCommittedText(draft, file)) ?? "";
-  readBundleSource(before, file);
+  const { policy, acceptance } = readBundleSource(before, file);
+  const accepted = policy.remove === true ? [] : [removalAcceptance(draft.path, acceptance.names)];
   const text = editYaml(before, (document) => {
     for (const key of Object.keys(document.toJS() as object)) if (!KEPT_IN_REMOVAL.has(key)) document.delete(key);
     document.set("remove", true);
   });
   // Without sources, this deletes the copies from other repositories.
-  const emptied = await lockRepositories(await withFile(draft, file, text), "none", {});
+  const emptied = await lockRepositories(
+    await withFile(draft, file, withListItems(text, "accept", accepted)),
+    "none",
+    {},
+  );
   return withFile(emptied.draft, `${draft.path}/lock.yaml`, null);
 }
 

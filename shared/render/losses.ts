@@ -9,6 +9,7 @@ import {
   formatRef,
   groupKindOf,
   identityOf,
+  isJob,
   type Json,
   type JsonObject,
   type KubeObject,
@@ -42,17 +43,18 @@ export function forecastLosses(before: Objects, after: Objects): ManifestLoss[] 
   const [oldPods, pods] = [before, after].map(podsByNamespace) as [PodsByNamespace, PodsByNamespace];
   const services = (objects: Objects) => new Set(objects.filter(isService).flatMap(offersOf));
   const [oldServices, newServices] = [services(before), services(after)];
-  return after.flatMap((object) => {
+  const losses = after.flatMap((object) => {
     const former = formers.get(factsOf(object).identity);
     const needs = gone.size === 0 ? [] : needsOf(object);
     const found = needs.flatMap((what): Found[] => (gone.has(what) ? [{ kind: "needed", what }] : []));
     if (former !== undefined) {
-      found.push(...lostNodes(former, object), ...lostClaims(former, object));
+      found.push(...lostNodes(former, object));
       if (isService(object)) found.push(...lostPods(former, object, oldPods, pods));
       found.push(...lostBackends(former, object, oldServices, newServices));
     }
     return distinctLosses(found.map((each) => ({ ...each, object: formatRef(refOf(object)) })));
   });
+  return [...losses, ...lostClaims(before, after)];
 }
 
 interface Facts {
@@ -150,9 +152,34 @@ export function hasLabels(labels: JsonObject, selector: JsonObject): boolean {
   return Object.entries(selector).every(([key, value]) => labels[key] === value);
 }
 
-function lostClaims(former: KubeObject, object: KubeObject): Found[] {
-  const { claims } = factsOf(object);
-  return factsOf(former).claims.flatMap((what) => (claims.includes(what) ? [] : { kind: "claim", what }));
+/**
+ * A claim is lost if a workload stops mounting it, and no other one starts to. If that workload is
+ * gone, something must have come in its place, or it was simply removed and its data stays.
+ */
+function lostClaims(before: Objects, after: Objects): ManifestLoss[] {
+  const users = before.filter((object) => factsOf(object).claims.length > 0);
+  if (users.length === 0) return [];
+  const formers = new Map(before.map((object) => [factsOf(object).identity, factsOf(object)]));
+  const workloads = after.filter((object) => factsOf(object).pods.length > 0);
+  const hasSuccessor = workloads.some((object) => {
+    const { identity, claims } = factsOf(object);
+    const former = formers.get(identity);
+    return !isJob(refOf(object)) && (former === undefined || claims.some((claim) => !former.claims.includes(claim)));
+  });
+  return users.flatMap((user) => {
+    const { identity, namespace, claims } = factsOf(user);
+    const isGone = workloads.every((object) => factsOf(object).identity !== identity);
+    if (isGone && (!hasSuccessor || isJob(refOf(user)))) return [];
+    const keepsInUse = (object: KubeObject, claim: string): boolean => {
+      const facts = factsOf(object);
+      if (facts.namespace !== namespace || !facts.claims.includes(claim)) return false;
+      const hasTakenOver = formers.get(facts.identity)?.claims.includes(claim) !== true;
+      return facts.identity === identity || hasTakenOver || (isGone && !object.kind.endsWith("Job"));
+    };
+    return [...new Set(claims)]
+      .filter((claim) => !workloads.some((object) => keepsInUse(object, claim)))
+      .map((what): ManifestLoss => ({ kind: "claim", what, object: formatRef(refOf(user)) }));
+  });
 }
 
 export function mountedClaims(workload: KubeObject): string[] {

@@ -130,6 +130,7 @@ examples:
       version: 2.0.0
       remove: true
       scope: [{ sites: {} }]
+      accept: [removal:pos]
 keys:
   kind: The format of the file.
   name: The name of the bundle. A delegation in the [root](root.md) must match it.

@@ -179,7 +179,9 @@ test("an application, a value, a label, a namespace and a removal each take one 
   await succeed(host.job(), "apply", ...keys("site"));
   expect(await scheduledJob("site")).toEqual({ code: 3, text: expect.stringContaining("a key holder runs") });
 
-  await ship((clone) => clone.edit("bundles/team-menu/bundle.yaml", /content: .*/, "remove: true"));
+  await ship((clone) =>
+    clone.edit("bundles/team-menu/bundle.yaml", /content: .*/, "remove: true\naccept: [removal:team-menu]"),
+  );
   expect(await texts("team-menu", "bar")).toEqual([undefined, undefined]);
 });
 

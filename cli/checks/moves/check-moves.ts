@@ -6,7 +6,7 @@ import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
 import type { Harm } from "../../build/harms.ts";
 import type { CheckFacts, OtherBundle, Selection } from "../check-facts.ts";
-import { type Findings, mergeFindings, needsHub } from "../findings.ts";
+import { type Findings, mergeFindings } from "../findings.ts";
 import { gets, isNewToRollouts, listSites } from "../selected-sites.ts";
 import type { VersionToCheck } from "../version-to-check.ts";
 import { copyIn, findMoves, type Move, objectChanges } from "./find-moves.ts";
@@ -71,7 +71,7 @@ export function sharedVariables(version: VersionToCheck, otherBundles: readonly 
 
 function neededCopies(version: VersionToCheck, group: MoveGroup, other: OtherBundle, { hub }: CheckFacts): Findings {
   const { name } = version.after.manifest;
-  if (hub.sites === null) return needsHub(`whether a site still needs the copies that ${name} drops`);
+  if (hub.sites === null) return { forHub: [`whether a site still needs the copies that ${name} drops`] };
   const updated = hub.sites.filter(({ labels }) =>
     selectionsOf(version).every((each) => each.some(({ sites }) => matchesLabels(sites, labels))),
   );

@@ -51,6 +51,10 @@ export function moveHarms(group: MoveGroup, built: BundleVersion, other: OtherBu
     const message = `these objects leave the bundle ${from} and appear in ${to}: ${names}. A site that updates ${from} first may delete them`;
     return [unsafeMove(group, message, steps(from, to))];
   }
+  if (stage === "shared") {
+    const message = `the bundle ${group.other} has these objects too: ${names}. Sites that run it would refuse this version as \`claimed\``;
+    return [unsafeMove(group, message, steps(group.other, name))];
+  }
   if (stage === "lost") {
     const message = `these objects were annotated to move to the bundle ${group.other}, which does not have them: ${names}. Sites will delete them`;
     return [unsafeMove(group, message, `to keep them, copy them there and release ${group.other} first`)];
@@ -70,10 +74,6 @@ export function moveWarnings(group: MoveGroup, built: BundleVersion, other: Othe
   const { name } = built.manifest;
   const names = nameObjects(group.objects);
   switch (group.stage) {
-    case "shared":
-      return [
-        `the bundle ${group.other} has these objects too: ${names}. Sites that run it refuse this version as \`claimed\`; ${steps(group.other, name)}.`,
-      ];
     case "no-receiver":
       return [
         `these objects are annotated to move to the bundle ${group.other}, which does not have them: ${names}. They stay with ${name} until you copy them there and release ${group.other}.`,

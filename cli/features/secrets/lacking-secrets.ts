@@ -1,6 +1,4 @@
-import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
-import { keysWithVariables } from "../../../shared/render/secret-variables.ts";
-import { contentWith } from "../../checks/site-content.ts";
+import { usesSecret } from "../../checks/site-values.ts";
 import { openRepository } from "../../git/repository.ts";
 import { reaches, readDeclaredVersions } from "../../inspect/declared-versions.ts";
 import { findVersion } from "../../inspect/versions.ts";
@@ -23,12 +21,10 @@ export async function lackingSecrets(folder: string, file: ValuesFile): Promise<
     deployed
       .filter(({ declared }) => reaches(declared, site))
       .flatMap(({ declared: { name: bundle, secretVariables = [] }, content }) => {
-        const isUsed = (name: string): boolean =>
-          contentWith(content, (sites) => matchesLabels(sites, site.labels))
-            .objects.values()
-            .some((object) => keysWithVariables(object, [name]).length > 0);
         const given = entriesFor(file, site);
         const variables = secretVariables.map((name) => ({ bundle, name }));
-        return variables.filter((variable) => !given.some((entry) => isOf(entry, variable)) && isUsed(variable.name));
+        return variables.filter(
+          (variable) => !given.some((entry) => isOf(entry, variable)) && usesSecret(content, site, variable.name),
+        );
       });
 }

@@ -2,6 +2,7 @@
  * `bundle remove --selector` releases a removal from a folder and a rollout file of its own, so
  * that the application's files stay as they are. This file writes both.
  */
+
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { formatSelector } from "../../../shared/contract/documents/format-selector.ts";
@@ -15,6 +16,7 @@ import { readBundleSource } from "../../build/bundle-source.ts";
 import type { Checkout } from "../../checkout/checkout.ts";
 import { type Draft, withFile } from "../../checkout/draft.ts";
 import { type RolloutOfBundle, rolloutsOf } from "../../checkout/rollout-files.ts";
+import { removalAcceptance } from "../../checks/removal.ts";
 import { allVersions, readSignedHistory, type SignedHistory } from "../../git/bundle-history.ts";
 import { readCommittedText } from "../../git/repository.ts";
 import { nextVersion } from "../../plan/versions/version-numbers.ts";
@@ -66,7 +68,15 @@ export async function openPartialRemoval(
   // With the usual floor, a site that leaves the selection could not go back to an older stable
   // version.
   const source = { kind: "BundleSource/v1", name: bundle, version, remove: true, floor: oldest.version };
-  const content = { ...source, scope: [{ sites }], prune, hold, epoch, rollouts: [name] };
+  const content = {
+    ...source,
+    scope: [{ sites }],
+    prune,
+    hold,
+    epoch,
+    rollouts: [name],
+    accept: [removalAcceptance(path, [])],
+  };
   const windows = serving?.text ? (parse(serving.text) as Record<string, unknown>)["windows"] : undefined;
   const firstText = toYaml({ kind: "Rollout/v1", bundle, version, sites, ...FIRST_SETTINGS, windows });
   return {

@@ -119,7 +119,7 @@ test("the first line says that a version without any Pod stops the application, 
   expect(await firstLines()).toEqual([stops, stops]);
   laptop.edit(TILL, /^.*---\n/s, "");
   expect(await firstLines()).toEqual([stops, stops]);
-  laptop.edit(SOURCE, /content: .*/, "remove: true");
+  laptop.edit(SOURCE, /content: .*/, "remove: true\naccept: [removal:pos]");
   expect(await firstLines()).not.toContainEqual(stops);
 });
 

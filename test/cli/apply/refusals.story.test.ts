@@ -45,6 +45,21 @@ test("in a terminal, a refusal changes nothing, and --accept excuses only the ha
   expect((await fleet.skerry("release", "pos", ...ADA)).code).toBe(1);
 });
 
+test("a name that a released version has used excuses no later harm, and `bundle remove` needs no name", async () => {
+  const fleet = await threeBundles();
+  const file = "bundles/pos/manifests/till.yaml";
+  const selects = (app: string) => fleet.write(file, fleet.read(file).replaceAll(/\{ app: \w+/g, `{ app: ${app}`));
+  await selects("first");
+  const [name = ""] = harmsIn((await fleet.skerry("release", "pos", ...ADA)).err);
+  await fleet.ok("release", "pos", "--accept", name, ...ADA);
+  await selects("second");
+  expect(harmsIn((await fleet.skerry("release", "pos", ...ADA)).err)).toEqual([`${name}:2`]);
+  await fleet.ok("release", "pos", "--accept", `${name}:2`, ...ADA);
+
+  await fleet.ok("bundle", "remove", "pos", ...ADA);
+  expect(fleet.pushed("main", SOURCE)).toContain("removal:pos");
+});
+
 test("a plan fails where `apply` refuses, which holds up nothing else, and a line in bundle.yaml overrules both", async () => {
   const { fleet, host, apply, versionIn } = teamOf(await threeBundles());
   const branch = host.open((clone) => {

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 /** An image registry on 127.0.0.1 that requires a token, as public registries do. */
 export interface FakeRegistry {
   host: string;
-  /** Digests by `repository:tag`. */
+  /** Digests by `repository:tag`. A registry without tags has deleted all its images. */
   tags: Map<string, string>;
   /** Method and path of each request, including those for tokens. */
   asked: string[];
@@ -18,6 +18,7 @@ const TOKEN = "for-everyone";
 export async function startFakeRegistry(): Promise<FakeRegistry> {
   const asked: string[] = [];
   const tags = new Map<string, string>();
+  const served = new Set<string>();
   const server = createServer((request, response) => {
     asked.push(`${request.method} ${request.url}`);
     if (registry.instead?.(request, response) === true) return;
@@ -35,8 +36,11 @@ export async function startFakeRegistry(): Promise<FakeRegistry> {
       response.end();
       return;
     }
+    for (const [name, each] of tags) served.add(`${name.split(":")[0]}:${each}`);
     const [, repository, tag] = /^\/v2\/(.+)\/manifests\/([^/]+)$/.exec(url.pathname) ?? [];
-    const digest = tags.get(`${repository}:${tag}`);
+    // A registry also finds an image by its digest, even after its tag has moved.
+    const digest =
+      tags.get(`${repository}:${tag}`) ?? (tags.size > 0 && served.has(`${repository}:${tag}`) ? tag : undefined);
     const index = String(request.headers.accept).startsWith("application/vnd.oci.image.index.v1+json");
     response.writeHead(
       digest === undefined || !index ? 404 : 200,

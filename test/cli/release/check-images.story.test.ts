@@ -98,7 +98,7 @@ test("an artifact that cannot travel through the mirror is refused before anythi
   expect([fleet.refs(), fleet.git("rev-parse", "HEAD")]).toEqual(before);
 });
 
-test("an image that the sites run costs no pull, and is named once the registry has deleted it", async () => {
+test("an image that the sites run costs no pull, and is refused once the registry has deleted it", async () => {
   const registry = await startFakeRegistry();
   onTestFinished(() => registry.stop());
   registry.tags.set("till:1", AMD.digest).set(`till:${AMD.digest}`, AMD.digest);
@@ -116,25 +116,29 @@ test("an image that the sites run costs no pull, and is named once the registry 
   const report = { ...reportOf({ digest }, undefined), facts: { nodes: [nodeOf("box", { architecture: "amd64" })] } };
   hub.show({ members: [withReport(memberOf("pc"), report, 0)], runs: [] });
   const { url } = await serveApi(hub, { token: "a-long-random-word" });
-  const env = { SKERRY_HUB: url };
   await fleet.write("bundles/pos/manifests/till.yaml", tillWith(`${registry.host}/till:1`, "hostname: till"));
-  const warnings = async (): Promise<string> => {
+  const release = async (env: Record<string, string>): Promise<{ code: number; text: string }> => {
     const err: string[] = [];
     registry.asked.length = 0;
     const output = { print: () => {}, printError: (line: string) => err.push(line) };
-    expect(
-      await runSkerry(["release", "pos", "--dry-run"], { folder: fleet.folder, now: Date.now(), env, ...output }),
-    ).toBe(0);
-    return err.join("\n");
+    const code = await runSkerry(["release", "pos", "--dry-run"], {
+      folder: fleet.folder,
+      now: Date.now(),
+      env,
+      ...output,
+    });
+    return { code, text: err.join("\n") };
   };
   await waitFor(async () => {
-    expect(await warnings()).not.toContain("till:1");
+    expect(await release({ SKERRY_HUB: url })).toEqual({ code: 0, text: expect.not.stringContaining("till:1") });
     expect(new Set(registry.asked.filter((line) => line.includes("/v2/")))).toEqual(
       new Set([`HEAD /v2/till/manifests/${AMD.digest}`]),
     );
   });
   registry.tags.clear();
-  await waitFor(async () =>
-    expect(await warnings()).toMatch(/has no \S+till:1@sha256.*skerry bundle lock bundles\/pos/),
+  const text = expect.stringMatching(
+    /has no \S+till:1@sha256.*skerry bundle lock bundles\/pos.*--accept missing-image:/,
   );
+  expect(await release({ SKERRY_HUB: url })).toEqual({ code: 1, text });
+  expect(await release({})).toEqual({ code: 1, text });
 });

@@ -47,7 +47,7 @@ test("an object that simply changes its bundle is refused, with the steps of a s
   const fleet = await twoBundles();
   await fleet.write("bundles/printer/manifests/spooler.yaml", map("spooler"));
   const shared = await release(fleet, ["release", "printer", "--dry-run"]);
-  expect(shared.warnings).toContain(`the bundle pos has these objects too: ${SPOOLER}. Sites that run it refuse`);
+  expect(shared.refusals).toContain(`the bundle pos has these objects too: ${SPOOLER}. Sites that run it would refuse`);
   dropSpooler(fleet);
   const refs = fleet.refs();
   const refused = await release(fleet, ["release", "--all"]);

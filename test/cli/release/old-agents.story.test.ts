@@ -8,7 +8,7 @@ import { digestOf, memberOf, reportOf, targetOf, withReport } from "../../hub/ro
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, addSites, ONE_SIGNER, releaseFleet } from "./release-fleet.ts";
 
-test("a release of the agent names the sites that run a version which it cannot render", async () => {
+test("a release of the agent names the sites that run a version which it cannot render, and is not newer than the hub", async () => {
   const delegation =
     "{ pattern: agent, keys: [ada, bob], threshold: 2, epoch: 1, namespaces: [skerry-system], kinds: [Deployment.apps] }";
   const fleet = await releaseFleet(`${ONE_SIGNER}  - ${delegation}\n`);
@@ -25,20 +25,23 @@ test("a release of the agent names the sites that run a version which it cannot 
   );
   hub.show({ members });
   const { url } = await serveApi(hub, { token: "a-long-random-word" });
-  const warnings = async (version: string, env: Record<string, string>): Promise<string[]> => {
+  const warnings = async (version: string, env: Record<string, string>, code = 0): Promise<string[]> => {
     await writeAgent(version);
     const err: string[] = [];
     const output = { print: () => {}, printError: (line: string) => err.push(line) };
     const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
-    expect(await runSkerry(["release", "agent", "--dry-run"], environment), err.join("\n")).toBe(0);
-    return err.filter((line) => /cannot|agent newer/.test(line));
+    expect(await runSkerry(["release", "agent", "--dry-run"], environment), err.join("\n")).toBe(code);
+    return err.filter((line) => /cannot|newer than/.test(line));
   };
   expect(await warnings("0.5.0", {})).toEqual([]);
   expect(await warnings("0.4.0", {})).toEqual([
-    expect.stringContaining("not checked: whether a site runs a bundle that needs an agent newer"),
+    expect.stringContaining("only the hub knows whether a site runs a bundle that needs an agent newer"),
   ]);
   expect(await warnings("0.4.0", { SKERRY_HUB: url })).toEqual([
     expect.stringContaining("pos 1.2.0 needs agent 0.5.0 or newer, so agent 0.4.0 cannot run these sites: new."),
+  ]);
+  expect(await warnings("9.0.0", { SKERRY_HUB: url }, 1)).toEqual([
+    expect.stringMatching(/agent 9.0.0 is newer than the hub.*upgrade the hub first/),
   ]);
 });
 
@@ -68,7 +71,7 @@ test("a release names the sites whose agent is too old, or says that it cannot",
     `${start} refuse this version and keep what they run: old (0.12.0); upgrade their agents`,
   ]);
   expect(await warnings("minAgent: 0.13.0\n", {})).toEqual([
-    expect.stringMatching(/^not checked: whether a site has an agent before 0.13.0/),
+    expect.stringMatching(/^not checked: only the hub knows .*whether a site has an agent before 0.13.0/),
   ]);
 });
 

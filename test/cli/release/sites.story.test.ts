@@ -71,7 +71,8 @@ test("a bundle that stays behind at a site outside its scope is named, and can b
     "rollouts/pos-remove.yaml",
     "kind: Rollout/v1\nbundle: pos\nversion: 1.4.2\nsites: { region: west }\n",
   );
-  await fleet.ok("release", "pos-remove", ...ADA);
+  expect((await fleet.skerry("release", "pos-remove", ...ADA)).err.join()).toContain("removes pos from s-3");
+  await fleet.ok("release", "pos-remove", "--accept", "removal:pos-remove", ...ADA);
   expect(fleet.newest()).toMatchObject({ version: "1.4.3", remove: true, scope: [{ sites: { region: "west" } }] });
   expect(fleet.pushed("main", "rollouts/pos-remove.yaml")).toContain("version: 1.4.3");
   expect(fleet.pushed("main", "rollouts/pos.yaml")).toContain("version: 1.4.2");

@@ -54,7 +54,8 @@ test("release refuses if a late site would skip a migration, and names its step 
   expect(await warnings("", {})).toEqual([expect.stringContaining("a site that has missed that version would never")]);
   expect(await warnings("from: 1.0.0\n", {})).toEqual([expect.stringContaining("would never run it")]);
   expect([await warnings("from: any\n"), await warnings("from: 1.1.0\n", {})]).toEqual([[], []]);
-  expect(await warnings("from: 1.1.0\n")).toEqual([expect.stringContaining("s-4 will first get 1.1.0")]);
+  expect(await warnings("from: 1.1.0\n")).toEqual([]);
+  expect(printed.join("\n")).toContain("s-4 will first get 1.1.0");
   expect(printed.join("\n")).toContain('/from: (none) -> "1.1.0"');
   await lab.reconnect("s-4");
   // A site that is up to date now may be late for the next version, so the question stays.

@@ -139,7 +139,7 @@ test("values follow the labels, and stay through other changes of a record", asy
   await ada.ok(["site", "label", "s-1", "region=north", ...ADA]);
   await ada.ok(["site", "label", "s-2", "region=west", ...ADA]);
   expect(values()).toEqual([pem, null, pem]);
-  expect(await ada.ok(["release", "pos", "--dry-run"])).toContain("warning: DB_PASSWORD has no value at s-2, so");
+  expect(await ada.refused(["release", "pos", "--dry-run"])).toContain("DB_PASSWORD has no value at s-2, so");
 
   await fleet.write("sites/s-3.yaml", `${fleet.read("sites/s-3.yaml")}displayName: Harbour\n`);
   await bob.ok(["site", "sign", "sites/s-3.yaml", ...ADA]);
