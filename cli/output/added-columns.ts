@@ -25,7 +25,7 @@ const ADDED_TO_RUNS = [
  * command has gained later, and their columns follow all others. Add new fields at the end.
  */
 export const ADDED_COLUMNS: Readonly<Record<string, readonly string[]>> = {
-  "rollout ls": ["bundle", "after", "isWaiting", "waiting", "course"],
+  "rollout ls": ["bundle", "after", "isWaiting", "waiting", "course", "ignoredLane"],
   ...Object.fromEntries(COMMANDS_WITH_A_RUN.map((name) => [`rollout ${name}`, ADDED_TO_RUNS])),
   "fleet resume": ["ended"],
   revert: ["stateId"],

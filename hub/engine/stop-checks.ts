@@ -30,6 +30,8 @@ export interface DueCheck {
   good: string;
   /** People have accepted what these versions have. */
   accepted: readonly string[];
+  /** A branch keeps only the newest versions, so `stopped` or `good` may be gone for ever. */
+  isGone: boolean;
 }
 
 export type ReadFiles = (bundle: string, version: string) => Promise<VersionContent>;
@@ -48,6 +50,7 @@ export function dueChecks(state: EngineState, now: number): DueCheck[] {
         stopped: stop.stopped.version,
         good: stop.good.version,
         accepted: acceptedVersions(run, stop, history, state.bundles),
+        isGone: [stop.stopped, stop.good].some(({ version }) => state.bundles.get(bundle)?.has(version) !== true),
       })),
     );
   });
@@ -94,6 +97,7 @@ export async function runChecks(
 async function compare(check: DueCheck, read: ReadFiles): Promise<StopCheck["kept"]> {
   const filesOf = (version: string): Promise<VersionContent> => read(check.bundle, version);
   const next = await filesOf(check.next);
+  if (check.isGone) return [];
   try {
     const stop = { stopped: await filesOf(check.stopped), good: await filesOf(check.good) };
     const accepted: VersionContent[] = [];
@@ -101,8 +105,7 @@ async function compare(check: DueCheck, read: ReadFiles): Promise<StopCheck["kep
     return keptChanges(next, stop, ...accepted).slice(0, MAX_CHANGES);
   } catch (error) {
     if (!(error instanceof AppError) || error.code === "unreachable" || error.code === "storage") throw error;
-    // The branch keeps only the newest versions, and nobody could bring an older one back.
-    return error.code === "not-found" ? [] : null;
+    return null;
   }
 }
 

@@ -263,3 +263,18 @@ test("the plan of a removal names no version", async () => {
   expect(out[0]).toMatch(/^the removal of pos: sites: /);
   expect(out.join("\n")).not.toContain("1.0.0");
 });
+
+test("a lane changes the waves and the forecast only of its own version", async () => {
+  const sites = Array.from({ length: 40 }, (_, index) => site(`s-${index}`));
+  const windows = 'windows: [{ cron: "0 2 * * *", for: 1h, zone: UTC }]';
+  const planWith = async (lane: string) => {
+    const file = `kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\n${windows}\n${lane}`;
+    const { out } = await skerry(...(await planArguments(fleet(sites), file)));
+    // The sites of a wave depend on the bytes of the file.
+    return out.map((line) => line.replace(/\): .*/, ")"));
+  };
+  const emergency = await planWith("lane: emergency\n");
+  expect(emergency.join("\n")).toMatch(/waves: 1,.*this is an emergency/s);
+  expect(await planWith("lane: emergency\nlaneVersion: 1.0.0\n")).toEqual(emergency);
+  expect(await planWith("lane: emergency\nlaneVersion: 0.9.0\n")).toEqual(await planWith(""));
+});

@@ -322,7 +322,9 @@ signed:
   source.repo: The repository that the bundle was built from.
   source.commit: The commit that the bundle was built from.
   source.path: The folder of `bundle.yaml`.
-  source.inputs: The tools that took part, such as `helm`, with their versions.
+  source.inputs: >-
+    The tools that took part, such as `helm`, with their versions. `checked stops` names the [stopped
+    versions](rollout-rules.md#stopped-changes) that the release was compared with.
   files[].path: A file of the bundle, with one object or one patch.
   files[].sha256: The SHA-256 digest of the file.
   files[].size: The size of the file in bytes.

@@ -27,8 +27,7 @@ async function succeed(clone: Clone, ...args: string[]): Promise<string> {
   return text;
 }
 
-const apply = (job = host.job(), ...more: string[]): Promise<string> =>
-  succeed(job, "apply", "--key", join(stage.fleet.keys, "pos"), ...more);
+const apply = (job = host.job()): Promise<string> => succeed(job, "apply", "--key", join(stage.fleet.keys, "pos"));
 
 const setData = (name: string, data: string) => (clone: Clone) =>
   clone.write(
@@ -37,13 +36,15 @@ const setData = (name: string, data: string) => (clone: Clone) =>
   );
 const addLine = (name: string, line: string) => (clone: Clone) => clone.edit(`rollouts/${name}.yaml`, /$/, `${line}\n`);
 
-async function ship(change: (clone: Clone) => unknown): Promise<void> {
+async function ship(name: string, change: (clone: Clone) => unknown): Promise<void> {
   host.merge(host.open(change));
-  await apply(host.job(), "--watch", "--timeout", "3m");
+  const job = host.job();
+  await apply(job);
+  await succeed(job, "rollout", "watch", name, "--for", "3m");
 }
 
 function install(name: string): Promise<void> {
-  return ship((clone) => {
+  return ship(name, (clone) => {
     const policy = "scope: [{ sites: {} }]\nhealth: { holdFor: 1s, deadline: 3m }\n";
     const source = `kind: BundleSource/v1\nname: ${name}\nversion: 1.0.0\ncontent: { manifests: . }\n${policy}`;
     clone.write(`bundles/${name}/bundle.yaml`, source);
@@ -70,7 +71,7 @@ const lanesOf = async (name: string): Promise<string[]> =>
 test("a reverted change that a job has released without the hub waits for a person", LONG, async () => {
   const name = "team-rate";
   await install(name);
-  await ship(setData(name, "rate: wrong"));
+  await ship(name, setData(name, "rate: wrong"));
   await succeed(host.clone(), "revert", name, "--reason", "the rate is wrong");
   await waitFor(async () => expect(await rateAtSite(name)).toBe("good"), SLOWLY);
 

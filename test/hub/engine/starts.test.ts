@@ -35,3 +35,19 @@ test("a file that has stepped back to a stopped version starts a run when it goe
   await lab.release("1.2.0");
   expect(lab.site("s-2").version("pos")).toBe("1.2.0");
 });
+
+test("a commit that somebody waits for makes the hub poll early, but only once", async () => {
+  const lab = await ShopLab.open();
+  const { source } = lab.repository;
+  const { heads } = source;
+  let polls = 0;
+  source.heads = (only) => {
+    polls += 1;
+    return heads(only);
+  };
+  for (let second = 0; second < 3; second += 1) {
+    lab.hub.pollRepository("a".repeat(40));
+    await lab.pass(1);
+  }
+  expect(polls).toBe(1);
+});

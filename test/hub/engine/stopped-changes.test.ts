@@ -209,6 +209,20 @@ test("a run waits while the stopped version cannot be fetched, and is judged aft
   expect(holds(lab, "pos-3")).toEqual(["stopped-change"]);
 });
 
+test("a run pauses if the files of the stopped version are lost", async () => {
+  const lab = await afterRevert();
+  const { source } = lab.repository;
+  const { blobs } = source;
+  source.blobs = (ref, wanted) => {
+    if (ref.version === "1.1.0") throw new AppError("not-found", "the version has no such file");
+    return blobs(ref, wanted);
+  };
+  await lab.release("1.2.0");
+  expect(lab.view("pos-3")?.words).toMatch(/^Paused because 1\.2\.0 may have a change of 1\.1\.0/);
+  await lab.ask("resume", "pos-3");
+  expect(versionAt(lab, "s-2")).toBe("1.2.0");
+});
+
 test("a stop counts for 90 days, and for longer only while no later version has completed", async () => {
   const lab = await afterRevert();
   const stops = [{ version: "1.1.0", good: "1.0.0" }];
