@@ -2,6 +2,7 @@ import type { FilePreview } from "../../shared/contract/api/file-preview.ts";
 import { AppError } from "../../shared/errors.ts";
 import { itemOf } from "../rollout/facts/evidence.ts";
 import { isProvenWave, isRollbackRun } from "../rollout/model/purpose.ts";
+import { SITE_WAITS } from "../rollout/status/site-waits.ts";
 import { type Step, step } from "../rollout/step.ts";
 import type { DraftFile } from "../views/snapshot.ts";
 import { applyChanges } from "./apply-changes.ts";
@@ -60,12 +61,6 @@ function outcomeAt({ reason, revision, rollbackPlan: plan }: Desired, running: s
   if (plan === null) return goesTo(running);
   if (plan.kind === "stays") return { ...goesTo(running), why: plan.why };
   // Only a person ends these waits. The others delay the rollback for a short time.
-  const why = WAITS_FOR_PERSON[plan.waits?.reason ?? ""];
+  const why = plan.waits === null ? undefined : SITE_WAITS[plan.waits.reason].beforeRollback;
   return why === undefined ? goesTo(plan.target.version) : { ...goesTo(running), why };
 }
-
-const WAITS_FOR_PERSON: Readonly<Record<string, string>> = {
-  held: "updates are on hold there",
-  upgrade: "a person must confirm the rollback after the hub's upgrade",
-  blocked: "a person must resume the restored hub",
-};
