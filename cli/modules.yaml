@@ -97,9 +97,10 @@ build:
   - content/git-source.ts
   - content/helm-capabilities.ts
   - content/helm-hooks.ts
+  - content/helm-ignore.ts
+  - content/helm-run.ts
   - content/helm-templates.ts
   - content/helm-variables.ts
-  - content/helm.ts
   - content/hotfix-files.ts
   - content/input-limits.ts
   - content/kustomize-inputs.ts

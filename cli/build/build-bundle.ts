@@ -18,14 +18,16 @@ import { refuseSubmodule, withFilesOutsideGit } from "./checks/files-outside-git
 import { healthCheckErrors, withPortNumbers } from "./checks/health-checks.ts";
 import { checkHealthRules, kindsWithoutRule } from "./checks/health-rules.ts";
 import { helmDriverHarms } from "./checks/helm-driver.ts";
+import { ignoredFileHarms, withIgnoredCauses } from "./checks/ignored-files.ts";
 import { dataWarnings, newStorageVersions } from "./checks/lasting-effects.ts";
+import { type LeftOutObject, missingApiHarms } from "./checks/missing-apis.ts";
 import { MissingRights } from "./checks/missing-rights.ts";
 import { checkMarksOfOtherTools, overwrittenObjects } from "./checks/other-tools.ts";
 import { ownWebhookWarnings } from "./checks/own-webhooks.ts";
 import { minAgentForPhases, phaseErrors } from "./checks/phases.ts";
 import { checkPlainSecrets, keysInConfigMaps, mayBePublic } from "./checks/plain-secrets.ts";
 import { checkRenderedObjects } from "./checks/rendered-objects.ts";
-import { refuseRequirementCycle, versionWarnings } from "./checks/requirements.ts";
+import { refuseRequirementCycle, unmetRequirements } from "./checks/requirements.ts";
 import { workTreeWarnings } from "./checks/work-tree.ts";
 import { compileVariables } from "./compile-variables.ts";
 import { addPruneAnnotation, addRestartAnnotations } from "./content/add-annotations.ts";
@@ -52,6 +54,7 @@ import { checkCiphertext } from "./secrets/ciphertext.ts";
 import { plaintextWarnings, readableParts, readEncryptedFiles } from "./secrets/encrypted-files.ts";
 import { type SeparatedObjects, separateEncrypted } from "./secrets/encrypted-objects.ts";
 import { decodeSecretVariables } from "./secrets/secret-variables.ts";
+import { withShortNames } from "./short-names.ts";
 
 export interface BuiltBundle {
   manifest: BundleManifest;
@@ -116,10 +119,29 @@ export async function tryBuild(
   root: RootDocument,
   readHistory: ReadHistory,
   version?: string,
+  position?: typeof positionInHistory,
+): Promise<BuildResult> {
+  const result = await buildTree(repository, folder, root, readHistory, version, position);
+  const { built } = result;
+  if (built === null) return result;
+  const harms = [...built.harms, ...(await ignoredFileHarms(folder, built.sources))];
+  const { versions } = await readHistory(built.manifest.name);
+  const last = versions.find(({ manifest }) => manifest.source.path === folder.path)?.manifest;
+  const buildEarlier = async (earlier: BundleFolder) => (await buildTree(repository, earlier, root, readHistory)).built;
+  const acceptance = await withShortNames(repository, built, last, buildEarlier);
+  return { ...result, built: { ...built, harms, acceptance } };
+}
+
+async function buildTree(
+  repository: Repository,
+  folder: BundleFolder,
+  root: RootDocument,
+  readHistory: ReadHistory,
+  version?: string,
   position: typeof positionInHistory = positionOfDraft,
 ): Promise<BuildResult> {
   const errors = new ErrorList();
-  const bundle = await errors.attempt(() => readBundle(folder, root), null);
+  const bundle = await errors.attempt(() => readBundle(folder, root, { findsHarms: true }), null);
   if (bundle === null) return { built: null, faults: errors.sorted(), warnings: [] };
   const source = { ...bundle.source, version: version ?? bundle.source.version };
   errors.add(bundle.faults);
@@ -155,7 +177,7 @@ export async function tryBuild(
     mayBePublic(file, source.plainSecrets),
   );
   const plainSecrets = checkPlainSecrets([...open, ...readableParts(encrypted)], source, ciphertext.refused);
-  const marks = checkMarksOfOtherTools(open);
+  const marks = checkMarksOfOtherTools(open, source.policy);
   const moves = checkMoves([...open, ...encrypted], source);
   errors.add([...ciphertext.faults, ...plainSecrets.faults, ...marks.faults, ...moves.faults]);
   const phases = phasesWithHooks({ ...source.policy, overlays }, files);
@@ -182,7 +204,6 @@ export async function tryBuild(
   await errors.attempt(() => refuseRequirementCycle(folder, source, readHistory), undefined);
   const found = [
     ...bundle.warnings,
-    ...pinned.warnings,
     ...compiled.warnings,
     ...plainSecrets.warnings,
     ...marks.warnings,
@@ -194,7 +215,6 @@ export async function tryBuild(
     ...dataWarnings(policy, files),
     ...ownWebhookWarnings(files),
     ...kindsWithoutRule(policy.health, files, source.where),
-    ...(await versionWarnings(folder, source, readHistory)),
   ];
   const warnings = [...new Set(found)];
   const unsigned = {
@@ -218,6 +238,8 @@ export async function tryBuild(
     ...helmDriverHarms(files),
     ...overwrittenObjects(open),
     ...keysInConfigMaps(open),
+    ...(await unmetRequirements(folder, source, readHistory)),
+    ...(await missingApiHarms(repository, bundle.leftOut ?? [], history.versions)),
     ...(await newStorageVersions(repository, history.versions[0], files)),
     ...(await uncheckedLinkChanges(repository, { source, policy }, objects, history.versions)),
   ];
@@ -318,10 +340,15 @@ export interface ParsedBundle {
   inputs: Record<string, string>;
   warnings: string[];
   harms?: readonly Harm[];
+  leftOut?: readonly LeftOutObject[];
 }
 
 /** Reads bundle.yaml and its files. `root` says which custom kinds are cluster-scoped. */
-export async function readBundle(bundle: BundleFolder, root?: RootDocument): Promise<ParsedBundle> {
+export async function readBundle(
+  bundle: BundleFolder,
+  root?: RootDocument,
+  { findsHarms = false } = {},
+): Promise<ParsedBundle> {
   const file = `${bundle.path}/bundle.yaml`;
   const text = await readCommittedText(bundle, file);
   if (text === null) {
@@ -332,7 +359,9 @@ export async function readBundle(bundle: BundleFolder, root?: RootDocument): Pro
   const source = readBundleSource(text, file);
   const { folder, inputs } = await withSharedFiles(bundle, source);
   const delegatedKinds = root === undefined ? [] : (delegationFor(root, source.name)?.kinds ?? []);
-  const content = await withFilesOutsideGit(folder, source, () => readContent(folder, source, delegatedKinds));
+  const read = () =>
+    withIgnoredCauses(folder, source, () => readContent(folder, source, { delegatedKinds, findsHarms }));
+  const content = await withFilesOutsideGit(folder, source, read);
   const actionJobs = await readActionJobs(folder, source, content.files);
   const objects = [...content.files, ...actionJobs.files];
   const { overlays, files, faults, warnings } = withPortPatches(await readOverlays(folder, source), objects);

@@ -205,6 +205,8 @@ export interface BundleSource {
   /** The paths are relative to bundle.yaml, and `*` matches any part of a name. */
   secrets: readonly string[];
   plainSecrets: readonly string[];
+  /** Names the hooks of manifests to leave out. A chart has its own list, or the same. */
+  skipHooks: readonly string[];
   acceptance: Acceptance;
   /** `file` is relative to bundle.yaml, and `signed.job` is its path in the version. */
   actions: readonly { name: string; file: string; signed: ActionDeclaration }[];
@@ -300,6 +302,7 @@ function parseBundleSource(text: string, file: string): BundleSource {
     overlays: overlayFiles(value, "patch", where),
     secrets: value.secrets ?? [],
     plainSecrets: value.plainSecrets ?? [],
+    skipHooks: value.content?.skipHooks ?? [],
     acceptance: { file, names: value.accept ?? [] },
     actions,
     clusterScoped: value.clusterScoped ?? [],
@@ -355,7 +358,7 @@ function overlayFiles(
 
 function contentSource(yaml: BundleYaml, where: BundleSource["where"]): ContentSource {
   const { content = {}, remove = false } = yaml;
-  const { manifests, kustomize, ...helmKeys } = content;
+  const { manifests, kustomize, skipHooks, ...helmKeys } = content;
   const hasChart = content.helm !== undefined || content.charts !== undefined;
   const refuse = (message: string, pointer: string) => new AppError("schema", message, { where: where(pointer) });
   const groupValues = overlayFiles(yaml, "values", where);
@@ -372,7 +375,10 @@ function contentSource(yaml: BundleYaml, where: BundleSource["where"]): ContentS
     throw refuse("must have manifests or kustomize, not both: list the manifests in the kustomization", "/content");
   }
   const others = folder === undefined ? undefined : folderContent(by, folder, where);
-  if (hasChart) return { by: "helm", charts: chartsOf(helmKeys, yaml.name, groupValues, where), others };
+  // Next to a list of charts, `skipHooks` can only be meant for the manifests.
+  const isForManifests = content.charts !== undefined && others !== undefined;
+  const keys = isForManifests || skipHooks === undefined ? helmKeys : { ...helmKeys, skipHooks };
+  if (hasChart) return { by: "helm", charts: chartsOf(keys, yaml.name, groupValues, where), others };
   if (others === undefined) throw refuse("must be one of manifests, kustomize and helm, with its folder", "/content");
   const misplaced = Object.keys(helmKeys).find((key) => key !== "namespace");
   if (misplaced !== undefined) throw refuse("is allowed with helm only", `/content/${misplaced}`);

@@ -2,12 +2,13 @@ import type { BundleManifest } from "../../shared/contract/documents/bundle-mani
 import { canonicalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { jsonPointer, parseJsonPointer } from "../../shared/contract/documents/validate.ts";
 import { SINCE } from "../../shared/features.ts";
-import { isJsonObject, type Json, type KubeObject, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import { isJsonObject, type Json, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { BEGIN_BASE64, END_BASE64, parseReference } from "../../shared/render/encodings.ts";
+import { containersOf, podTemplatesOf } from "../../shared/render/pod-template.ts";
 import { allVariables } from "../../shared/render/secret-variables.ts";
 import type { ObjectFile } from "./content/manifests.ts";
 import { type Harm, subjectOf } from "./harms.ts";
-import { base64Hint, escapeHint, quotesHint, type Unreplaced, variableHint } from "./variable-hint.ts";
+import { base64Hint, escapeHint, quotesHint, type Unreplaced, variableHints } from "./variable-hint.ts";
 
 type Variables = NonNullable<BundleManifest["variables"]>;
 
@@ -57,6 +58,7 @@ export function compileVariables(
   const expected = new Set(
     files.filter(({ path }) => jsonPatches.has(path)).flatMap(({ object }) => testedFields(object)),
   );
+  const environment = new Set(files.flatMap(({ object }) => environmentNamesIn(object)));
   const compiled = files.map((file) => {
     const isPatch = jsonPatches.has(file.path);
     const object = mapTexts(file.object, [], (text, path) => {
@@ -72,7 +74,8 @@ export function compileVariables(
       };
       if (file.object.kind === "Secret" && path[0] === "data") refuse(base64Hint(text, Object.keys(variables)));
       if (!text.includes("${") || isIdentityField(path) || (isPatch && isPatchInstruction(path))) return text;
-      refuse(variableHint(text, Object.keys(variables)));
+      const isCommand = /\/(?:command|args)\/\d+$|\.sh$/.test(jsonPointer(path));
+      for (const found of variableHints(text, Object.keys(variables), { isCommand, environment })) refuse(found);
       warn(escapeHint(text, Object.keys(variables)));
       const parts = partsOf(text, variables);
       if (parts.some((part) => part.isVariable && /[ |]/.test(part.text))) withEncodings.add(file);
@@ -96,6 +99,13 @@ export function compileVariables(
     warnings: [...warnings.values()],
     harms,
   };
+}
+
+/** A container can also take its environment from the keys of a ConfigMap or a Secret. */
+function environmentNamesIn(object: KubeObject): string[] {
+  const containers = podTemplatesOf(object).flatMap(({ spec }) => containersOf(spec));
+  const names = containers.flatMap(({ container }) => objectsAt(container, "env").map(({ name }) => String(name)));
+  return [...names, ...Object.keys({ ...objectAt(object, "data"), ...objectAt(object, "stringData") })];
 }
 
 /** An overlay that tests a field expects its text. An import patches a shared base that way. */

@@ -39,6 +39,7 @@ export const HARM_KINDS = [
   "stale-job",
   "storage-version",
   "takeover",
+  "unmet-requirement",
   "unreplaced-variable",
   "unsafe-move",
   "unseen-change",

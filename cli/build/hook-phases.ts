@@ -20,7 +20,8 @@ export function phasesWithHooks(
   // These objects go before the hooks, because with Helm a Secret that the values name exists
   // before the chart is installed.
   const inputs = objects.filter(
-    ({ release, object }) => release === undefined && (isPassive(object) || object.kind === "PersistentVolumeClaim"),
+    ({ release, hook, object }) =>
+      release === undefined && hook === undefined && (isPassive(object) || object.kind === "PersistentVolumeClaim"),
   );
   const needsRest = post.length > 0 && own.every((phase) => phase.objects !== undefined);
   const phases = needsRest ? [...own, { name: freeName("rest", own) }] : [...own];

@@ -12,7 +12,8 @@ import { podTemplatesOf } from "../../shared/render/pod-template.ts";
 import type { PublishedVersion } from "../git/bundle-history.ts";
 import { findBlobs, type Repository } from "../git/repository.ts";
 import type { BundleSource } from "./bundle-source.ts";
-import { type Harm, subjectOf } from "./harms.ts";
+import { steadyDifferences, versionRemover } from "./harm-details.ts";
+import { type Harm, nameOfHarm, subjectOf } from "./harms.ts";
 import { highestMinAgent, minAgentForKeys } from "./min-agent.ts";
 
 /** Holds the settings of a manifest that the check changes. */
@@ -58,11 +59,23 @@ export async function uncheckedLinkChanges(
   );
   const [first] = changed;
   if (first === undefined) return [];
+  const subject = subjectOf(first);
+  // A name that covers exactly these objects, with their tags, may be in bundle.yaml already.
+  if (source.acceptance.names.includes(nameOfHarm({ kind: "cut-link", subject, details: changed }))) return [];
+  const subjects = new Set(changed.map(subjectOf));
+  const [earlier = {}, later = {}] = [before, now].map((side) =>
+    Object.fromEntries(
+      Map.groupBy(
+        side.filter((object) => subjects.has(subjectOf(object))),
+        subjectOf,
+      ),
+    ),
+  );
   return [
     {
       kind: "cut-link",
-      subject: subjectOf(first),
-      details: changed,
+      subject,
+      details: [[...subjects], steadyDifferences(earlier, later, versionRemover(changed))],
       message: `the change of ${formatRef(refOf(first))} can cut a site's link, and the \`noReturn\` phase keeps the site from rolling back`,
       fix: "release that change in a version without `noReturn`, or in a bundle of its own",
     },
@@ -78,7 +91,7 @@ export async function mayCutLink(
   return objects.some(affectsNetwork) || (await objectsOf(repository, recentVersions(published))).some(affectsNetwork);
 }
 
-async function objectsOf({ folder }: Repository, versions: readonly PublishedVersion[]): Promise<KubeObject[]> {
+export async function objectsOf({ folder }: Repository, versions: readonly PublishedVersion[]): Promise<KubeObject[]> {
   const files = new Map(
     versions.flatMap(({ commit, manifest }) =>
       manifest.files.map(({ path, sha256 }) => [sha256, `${commit}:files/${path}`] as const),

@@ -9,6 +9,7 @@ import { RERUN_ANNOTATION, rerunAnnotationOf, secretReadsOf } from "../../shared
 import { keysWithVariables } from "../../shared/render/secret-variables.ts";
 import type { BundleSource } from "./bundle-source.ts";
 import { locationIn, type ObjectFile } from "./content/manifests.ts";
+import { workOf } from "./harm-details.ts";
 import type { Harm } from "./harms.ts";
 
 /**
@@ -49,6 +50,7 @@ export function markReruns(
     harms.push({
       kind: "stale-job",
       subject: ref.name,
+      details: workOf(job.object),
       message: `the Job ${ref.name} reads a secret variable from the Secret ${read.ref.name}, and would not run again when that gets a new value`,
       fix: `write \`rerunOnSecretChange: { ${ref.name}: true }\` in bundle.yaml if it sets the password on a server, or \`false\` if it only logs in`,
       where: locationIn(job, ""),

@@ -8,14 +8,24 @@ export interface Unreplaced {
   fix: string;
 }
 
+/** Says where a text stands. */
+export interface Surroundings {
+  /** This is true in a container's command or arguments, and in a file that ends with `.sh`. */
+  isCommand: boolean;
+  /** Holds the names that containers of the bundle may have in their environment. */
+  environment: ReadonlySet<string>;
+}
+
+const NOWHERE: Surroundings = { isCommand: false, environment: new Set() };
+const SHELL_SCRIPT = /^#!|(?:^|[;&|]) *(?:echo|exec|export|done|fi)\b/m;
+
 /**
- * Describes the first `${...}` that stays text but looks like a declared variable,
- * because it is misspelt or has an operator as in a shell or in Flux. Returns null if there is
- * none. `$${` marks text on purpose.
+ * Describes each `${...}` that stays text but looks like a declared variable, because it is
+ * misspelt or has an operator as in a shell or in Flux. `$${` marks text on purpose.
  */
-export function variableHint(text: string, declared: readonly string[]): Unreplaced | null {
-  for (const [whole, inner] of text.matchAll(/\$\$\{|\$\{([^{}]*)\}?/g)) {
-    if (inner === undefined || declared.includes(parseReference(inner)?.name ?? "")) continue;
+export function variableHints(text: string, declared: readonly string[], around: Surroundings = NOWHERE): Unreplaced[] {
+  return [...text.matchAll(/\$\$\{|\$\{([^{}]*)\}?/g)].flatMap(([whole, inner]) => {
+    if (inner === undefined || declared.includes(parseReference(inner)?.name ?? "")) return [];
     const [, prefix = "", name = "", rest = ""] = /^\s*([#!]?)(\w+)\s*(.*)$/s.exec(inner) ?? [];
     const shown = whole.length > 60 ? `${whole.slice(0, 60)}...` : whole;
     const because = (reason: string, fix: string): Unreplaced => ({
@@ -31,9 +41,19 @@ export function variableHint(text: string, declared: readonly string[]): Unrepla
         `write \`\${${name}}\`, and set \`default\` of ${name} under variables`,
       );
     const similar = prefix === "" ? declared.find((other) => looksLike(name, other)) : undefined;
-    if (similar !== undefined) return because("no such variable is declared", `you may mean \`\${${similar}}\``);
-  }
-  return null;
+    if (similar === undefined || belongsToScript(name, similar, text, around)) return [];
+    return because("no such variable is declared", `you may mean \`\${${similar}}\``);
+  });
+}
+
+/** A script has variables of its own, and gets more from the environment of its container. */
+function belongsToScript(name: string, similar: string, text: string, around: Surroundings): boolean {
+  if (name === similar) return false;
+  const assignment = String.raw`(?<![\w$-])${name}=(?!.*\$\{${name}\})`;
+  if (new RegExp(String.raw`${assignment}|\b(?:for|read(?: +-?\w+)*) +${name}\b`).test(text)) return true;
+  if (!around.isCommand && !SHELL_SCRIPT.test(text)) return false;
+  // `STORES` and `STORE_2` are other words than `STORE`, whereas `STROE` is a slip.
+  return around.environment.has(name) || name.startsWith(similar);
 }
 
 /** Returns the warning for a quoted number or boolean in a field whose type is unknown. */

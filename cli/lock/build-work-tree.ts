@@ -1,6 +1,4 @@
 import type { RootDocument } from "../../shared/contract/documents/root.ts";
-import { listFirst } from "../../shared/list-first.ts";
-import { shellLine } from "../../shared/shell-line.ts";
 import { type BuiltBundle, tryBuild } from "../build/build-bundle.ts";
 import { lineEndingWarnings, workTreeWarnings } from "../build/checks/work-tree.ts";
 import { combineErrors } from "../build/error-list.ts";
@@ -12,8 +10,6 @@ import type { SignedHistory } from "../git/bundle-history.ts";
 import type { Repository } from "../git/repository.ts";
 import { missingBundleYamlNotes, withBundleYaml } from "./first-bundle-yaml.ts";
 import { lockSources } from "./update-lock.ts";
-
-const NAMED_IMAGES = 3;
 
 /**
  * Builds a folder as a release would, with its uncommitted changes, and writes no file. An image
@@ -45,15 +41,6 @@ export async function buildWorkTree(
     ...(built === null ? missingBundleYamlNotes(draft) : []),
   ]);
   if (built === null) throw combineErrors(faults);
-  const unlocked = [
-    ...(locked.charts.length > 0 ? ["a chart"] : []),
-    ...(locked.commits.length > 0 ? ["a Git commit"] : []),
-    ...images,
-  ];
-  if (unlocked.length > 0)
-    context.printNotes("warning", [
-      `${path}/lock.yaml lacks ${listFirst(unlocked, NAMED_IMAGES)}; a release adds that, or run \`skerry bundle lock ${shellLine(path)}\``,
-    ]);
   return { built, root };
 }
 

@@ -4,8 +4,8 @@ import { join, posix } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { variableName } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
-import { isNamespaced } from "../../shared/render/delegation-check.ts";
 import { readBundle } from "../build/build-bundle.ts";
+import { lacksNamespace } from "../build/content/default-namespace.ts";
 import { MANIFEST } from "../build/content/read-content.ts";
 import { ErrorList } from "../build/error-list.ts";
 import { REPAIR_LINES } from "../build/new-bundle.ts";
@@ -93,7 +93,7 @@ function folderContent(files: readonly string[]): string {
 async function missingNamespace(draft: Draft, name: string): Promise<string | null> {
   // The build reports what is wrong with the files.
   const files = await new ErrorList().attempt(async () => (await readBundle(draft)).files, []);
-  if (!files.some(({ object }) => isNamespaced(object) && !("namespace" in object.metadata))) return null;
+  if (!lacksNamespace(files)) return null;
   const [only = name, ...others] = namespacesOf(files);
   return others.length === 0 ? only : null;
 }

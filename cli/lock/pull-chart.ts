@@ -10,7 +10,7 @@ import * as z from "zod/mini";
 import { validate } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { RepositoryChart } from "../build/content/chart-source.ts";
-import { findHelm } from "../build/content/helm.ts";
+import { findHelm } from "../build/content/helm-run.ts";
 import { isOtherVersion } from "../build/content/locked-chart.ts";
 import { runTool } from "../build/content/run-tool.ts";
 import { withinRateLimit } from "../build/images/limited-tool.ts";

@@ -12,14 +12,6 @@ import type { FleetFixture } from "../cli/fleet-fixture.ts";
 import { pathWithBuiltTools } from "../k8s/build-tools.ts";
 import { APPLICATIONS, fleetOfApplications } from "./fleet.ts";
 
-/** Images in the settings of a controller, which a build names but cannot pin. */
-const NAMED_IMAGES: Readonly<Record<string, string[]>> = {
-  "k3s-upgrade": ["rancher/kubectl:v1.30.3"],
-};
-
-/** These charts look for an earlier password, unless they get the name of a Secret. */
-const WITH_LOOKUP: ReadonlySet<string> = new Set(["influxdb", "kube-prometheus-stack"]);
-
 /** An ordinary application must not roll back when the link of its shop drops. */
 const WITH_HUB_CHECK: ReadonlySet<string> = new Set([
   "cert-manager",
@@ -45,10 +37,7 @@ afterAll(async () => {
 test.for(APPLICATIONS)("examples/%s builds as it stands", async (name, { skip }) => {
   const { code, out, err } = await fleet.skerry("bundle", "build", `bundles/${name}`);
   if (/^config: .* on the PATH/.test(err[0] ?? "")) skip(err[0]);
-  const warnings = err.filter((line) => !line.endsWith(": the Helm test is left out"));
-  const named = (NAMED_IMAGES[name] ?? []).map((image) => expect.stringContaining(`image ${image} is not pinned`));
-  const lookups = WITH_LOOKUP.has(name) ? [expect.stringContaining("the template uses `lookup`")] : [];
-  expect({ code, warnings }).toEqual({ code: 0, warnings: [...lookups, ...named] });
+  expect({ code, err }).toEqual({ code: 0, err: [] });
   expect(readFileSync(out[1] ?? "", "utf8").includes('"hub":{}')).toBe(WITH_HUB_CHECK.has(name));
 });
 

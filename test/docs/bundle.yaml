@@ -208,7 +208,7 @@ keys:
   content.namespace: The namespace of objects that name none; patches and encrypted files must still name it. With `helm`, it is required, and applies only to the chart.
   content.apiVersions: APIs that the sites have in addition to the stable ones of Kubernetes. Only with charts.
   content.kubeVersion: The oldest Kubernetes version of the sites. Only with charts.
-  content.skipHooks: Names of Helm hooks that the bundle does not need. `*` matches a part of a name. Only with `helm`.
+  content.skipHooks: Names of Helm hooks that the bundle does not need. `*` matches a part of a name. It applies to manifests too.
   variables.NAME.type: The type of the value.
   variables.NAME.default: The value for sites that have no other. Without it, such sites refuse the version.
   variables.NAME.enum: The accepted values.

@@ -98,6 +98,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/git/write-commit.ts": "temporary files",
   "cli/features/import/convert/kept.ts": "temporary files",
   "cli/build/content/helm.ts": "temporary files",
+  "cli/build/content/needed-chart-files.ts": "temporary files",
   "cli/build/content/files-above.ts": "temporary files",
   "cli/features/repositories/remote-repositories.ts": "temporary files",
   "cli/lock/pull-chart.ts": "temporary files",

@@ -127,14 +127,13 @@ describe("helm", () => {
 
   test("gives a chart the same cluster data on each machine", async () => {
     const asks = template(
-      'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: asks }\ndata:\n  kube: {{ .Capabilities.KubeVersion }}\n  namespace: {{ .Release.Namespace }}\n  found: {{ lookup "v1" "Namespace" "" "default" | toJson | quote }}\n',
+      'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: asks }\ndata:\n  kube: {{ .Capabilities.KubeVersion }}\n  namespace: {{ .Release.Namespace }}\n{{ if lookup "v1" "Namespace" "" "default" }}{{ fail "Helm has asked a cluster" }}{{ end }}\n',
     );
     const one = await build(asks, { helm });
-    expect(one.err).toEqual([expect.stringMatching(/^warning: .*more\.yaml:7: the template uses `lookup`/)]);
+    expect(one.err).toEqual([]);
     expect(one.objects.find(({ metadata }) => metadata.name === "asks").data).toEqual({
       kube: "v1.30.0",
       namespace: "shop",
-      found: "{}",
     });
     vi.stubEnv("KUBECONFIG", (await sitesOfThisRun())[0]?.kubeconfig ?? "");
     vi.stubEnv("HELM_NAMESPACE", "bank");
@@ -149,10 +148,7 @@ describe("helm", () => {
       /^unsupported: the Helm hook pre-upgrade is not supported: .* \(bundles\/pos\/chart\/templates\/more\.yaml v1 ConfigMap h\)/,
     );
     const tested = await build(hook("test"), { helm });
-    expect([tested.objects.length, tested.err]).toEqual([
-      1,
-      [expect.stringMatching(/more\.yaml.*the Helm test is left out/)],
-    ]);
+    expect([tested.objects.length, tested.err]).toEqual([1, []]);
     const random = template(
       "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: r }\ndata: { a: {{ randAlphaNum 9 | quote }} }\n",
     );

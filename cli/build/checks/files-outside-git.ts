@@ -8,7 +8,7 @@ import { remembered } from "../../git/git-session.ts";
 import { type BundleFolder, readFiles, readTree } from "../../git/repository.ts";
 import { gitText, runGit } from "../../git/run-git.ts";
 import type { BundleSource } from "../bundle-source.ts";
-import type { BundleContent } from "../content/read-content.ts";
+import type { BundleContent } from "../content/bundle-content.ts";
 import { sourcePaths } from "../content/source-paths.ts";
 
 /** See https://github.com/git-lfs/git-lfs/blob/main/docs/spec.md */
@@ -17,6 +17,7 @@ export const LFS_POINTER: RegExp =
 const POINTER_BYTES = { min: 120, max: 1024 };
 /** An LFS pointer in place of such a file causes parse errors that do not mention Git LFS. */
 const PARSED_FILE = /\.(?:ya?ml|json|tpl|tgz|env)$/;
+const DOCUMENT = /\.(?:png|jpe?g|gif|svg|webp|pdf|mp4)$/i;
 
 interface Pointer {
   path: string;
@@ -57,9 +58,13 @@ export async function withFilesOutsideGit(
   const hasFault = ({ path }: Pointer): boolean => content.faults.some(({ where }) => where?.startsWith(path));
   const used = pointers.filter((pointer) => isCopied(pointer) || hasFault(pointer));
   const others = content.faults.filter(({ where }) => !used.some(({ path }) => where?.startsWith(path)));
+  // A template or a generator may have computed something from the pointer.
   const warnings = pointers
-    .filter((pointer) => !used.includes(pointer))
-    .map(({ path }) => `${path}: the file is in Git LFS, so a build sees only a pointer to it`);
+    .filter((pointer) => source.content.by !== "manifests" && !used.includes(pointer) && !DOCUMENT.test(pointer.path))
+    .map(
+      ({ path }) =>
+        `${path}: the file is in Git LFS, so a build sees only a pointer to it; if an object depends on the file, take it out of LFS`,
+    );
   return {
     ...content,
     faults: [...missing, ...used.map(pointerError), ...others],

@@ -14,6 +14,7 @@ export function helmDriverHarms(files: readonly ObjectFile[]): Harm[] {
       {
         kind: "unseen-helm-release",
         subject: object.metadata.name,
+        details: [object.metadata.namespace ?? "", objectAt(object, "spec")["targetNamespace"] ?? ""],
         message: `Helm would record the release ${object.metadata.name} in ConfigMaps, which sites do not read, so a failed upgrade would count as healthy`,
         fix: "remove `driver`, unless the sites have installed the chart with it already",
         where: locationIn(file, "/spec/driver"),

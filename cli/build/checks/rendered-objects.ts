@@ -1,5 +1,6 @@
 import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { isCustomKind } from "../../../shared/kubernetes/health-checked-kinds.ts";
 import { formatRef, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { pinnedDigest } from "../../../shared/render/images.ts";
 import type { RenderedFile } from "../../../shared/render/render.ts";
@@ -65,7 +66,11 @@ function checkUnderDelegation(
       others.set(rendered, otherImages(rendered.object));
       return [...check(rendered, sampled), ...checkedServiceErrors(bundle.manifest.health, rendered.object)];
     });
-    for (const [rendered, found] of others) warnings.push(...unpinnedImageWarnings(rendered, found, images));
+    const sources: readonly ObjectFile[] = bundle.files;
+    for (const [rendered, found] of others) {
+      const isOfChart = sources.some(({ path, release }) => path === rendered.path && release !== undefined);
+      warnings.push(...unpinnedImageWarnings(rendered, found, images, isOfChart));
+    }
     const lines = warnings.map(atSource).map((warning) => `${warning.where}: ${warning.message}`);
     const otherNames = [...others.values()].flat().map(({ image }) => image);
     const all = new Set([...images, ...otherNames.filter((image) => pinnedDigest(image) !== null)]);
@@ -87,20 +92,24 @@ function checkUnderDelegation(
 
 /**
  * A site refuses a container without a digest, but does not know where else an image may appear.
- * The build warns about those other places.
+ * The build warns about those other places. It is silent about a setting in a ConfigMap, or in the
+ * containers of a chart: such an image is often never started, and only its author can pin it.
  */
 function unpinnedImageWarnings(
   { path: file, file: source, object }: RenderedFile,
   others: readonly FoundImage[],
   pinned: readonly string[],
+  isOfChart: boolean,
 ): AppError[] {
   const lockable = new Set(pinnableImages(source).map(({ path }) => path));
+  const isSetting = object.kind === "ConfigMap" || (isOfChart && !isCustomKind(object.apiVersion));
   const unpinned = others.filter(({ image }) => pinnedDigest(image) === null);
-  return unpinned.map(({ path, image }) => {
+  return unpinned.flatMap(({ path, image }) => {
     const fix = lockable.has(path)
       ? "run `skerry bundle lock`"
       : "write repository:tag@sha256:..., if the program that reads it accepts a digest";
     const twin = pinned.find((other) => other.startsWith(`${image}@`));
+    if (isSetting && twin === undefined) return [];
     const difference = twin === undefined ? "" : `, and this text differs from ${twin} of a container`;
     const message = `image ${image} is not pinned by digest, so sites may run different content${difference}; ${fix}`;
     return new AppError("image", message, { where: `files/${file} ${formatRef(refOf(object))} ${path}` });

@@ -4,6 +4,7 @@ import { parseBundleVersion } from "../../../shared/semver.ts";
 import type { BundleHistory } from "../../git/bundle-history.ts";
 import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
 import { type BundleSource, readBundleSource } from "../bundle-source.ts";
+import type { Harm } from "../harms.ts";
 
 type ReadHistory = (name: string) => Promise<BundleHistory>;
 
@@ -36,20 +37,26 @@ export async function refuseRequirementCycle(
   });
 }
 
-/** Warns about versions that `atLeast` cannot compare. */
-export async function versionWarnings(
+/** Finds the versions that `atLeast` cannot compare, for which sites would wait forever. */
+export async function unmetRequirements(
   folder: BundleFolder,
   source: BundleSource,
   readHistory: ReadHistory,
-): Promise<string[]> {
-  const warnings: string[] = [];
+): Promise<Harm[]> {
+  const harms: Harm[] = [];
   for (const [index, { bundle, atLeast }] of (source.policy.requires ?? []).entries()) {
     const { version } = await readRequirements(bundle, folder, readHistory);
     if (version === undefined || parseBundleVersion(version) !== null) continue;
-    const message = `${bundle} has version ${version}, which is not a semantic version, so it is never at least ${atLeast}`;
-    warnings.push(`${source.where(`/requires/${index}`)}: ${message}`);
+    harms.push({
+      kind: "unmet-requirement",
+      subject: bundle,
+      details: atLeast,
+      message: `${bundle} has version ${version}, which is not a semantic version, so it is never at least ${atLeast}, and sites would wait forever`,
+      fix: `give ${bundle} a version such as ${atLeast}, or remove the requirement`,
+      where: source.where(`/requires/${index}`),
+    });
   }
-  return warnings;
+  return harms;
 }
 
 interface Link {

@@ -1,6 +1,7 @@
 import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../../shared/kubernetes/cluster-scoped-kinds.ts";
+import { HEALTH_CHECKED_KINDS } from "../../../shared/kubernetes/health-checked-kinds.ts";
 import {
   apiGroupOf,
   groupKindOf,
@@ -12,7 +13,9 @@ import type { ObjectFile } from "./manifests.ts";
 
 /** Applications often use these cluster-scoped kinds, whose definitions are in other bundles. */
 const COMMON_CLUSTER_KINDS: ReadonlySet<string> = new Set([
+  "ClusterAnalysisTemplate.argoproj.io",
   "ClusterExternalSecret.external-secrets.io",
+  "ClusterImageCatalog.postgresql.cnpg.io",
   "ClusterIssuer.cert-manager.io",
   "ClusterPolicy.kyverno.io",
   "ClusterSecretStore.external-secrets.io",
@@ -41,6 +44,16 @@ export function setDefaultNamespace(
     const namespaced: KubeObject = { ...object, metadata: { ...object.metadata, namespace } };
     return { ...file, object: namespaced, bytes: Buffer.from(canonicalJson(namespaced)) };
   });
+}
+
+/** Returns true if an object has no namespace, although its kind is known to need one. */
+export function lacksNamespace(files: readonly ObjectFile[]): boolean {
+  const isClusterScoped = knownScopes(files, []);
+  const isWellKnown = (object: KubeObject): boolean =>
+    HEALTH_CHECKED_KINDS.some((kind) => kind === groupKindOf(object));
+  return files.some(
+    ({ object }) => !("namespace" in object.metadata) && !(isClusterScoped(object) ?? !isWellKnown(object)),
+  );
 }
 
 /**

@@ -2,7 +2,7 @@
 import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { parseReference } from "../../../shared/render/encodings.ts";
-import { variableHint } from "../variable-hint.ts";
+import { variableHints } from "../variable-hint.ts";
 import type { ObjectFile } from "./manifests.ts";
 
 /** Adds a `$`, so that sites get the text that Helm rendered. */
@@ -21,7 +21,10 @@ export function keepDoubleDollars(file: ObjectFile, variables: readonly string[]
  * Warns about the first text in an object that loses a `$`. With three `$`, the loss is intended.
  */
 export function doubleDollarWarnings({ object, where }: ObjectFile, variables: readonly string[]): string[] {
-  const found = [...JSON.stringify(object).matchAll(/(?<!\$)\$(\$\{[^{}"\\]{0,60}\}?)/g)];
+  // The descriptions in a CRD are only read by people.
+  const isDefinition = object.kind === "CustomResourceDefinition";
+  const json = JSON.stringify(object, (key, value: unknown) => (isDefinition && key === "description" ? "" : value));
+  const found = [...json.matchAll(/(?<!\$)\$(\$\{[^{}"\\]{0,60}\}?)/g)];
   const [, text] = found.find(([, each = ""]) => !hidesVariable(each, variables)) ?? [];
   if (text === undefined) return [];
   return [
@@ -34,5 +37,5 @@ export function doubleDollarWarnings({ object, where }: ObjectFile, variables: r
  */
 function hidesVariable(text: string, variables: readonly string[]): boolean {
   const [whole = "", name = ""] = /^\$\{([^{}]*)\}?/.exec(text) ?? [];
-  return variables.includes(parseReference(name)?.name ?? "") || variableHint(whole, variables) !== null;
+  return variables.includes(parseReference(name)?.name ?? "") || variableHints(whole, variables).length > 0;
 }

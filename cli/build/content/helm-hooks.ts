@@ -1,7 +1,7 @@
 import { canonicalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { formatRef, groupKindOf, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
-import type { Hook, ObjectFile } from "./manifests.ts";
+import { type Hook, locationIn, type ObjectFile } from "./manifests.ts";
 
 const HOOK = "helm.sh/hook";
 const WEIGHT = "helm.sh/hook-weight";
@@ -10,7 +10,8 @@ const DELETE_POLICY = "helm.sh/hook-delete-policy";
 export interface ConvertedHooks {
   files: ObjectFile[];
   faults: AppError[];
-  warnings: string[];
+  /** Holds the hooks that the faults are about. */
+  refused: ObjectFile[];
   usedSkipHooks: string[];
 }
 
@@ -23,23 +24,28 @@ export function isPassive(object: KubeObject): boolean {
 
 /**
  * Converts the hooks that a site can run as Helm does into ordinary objects. Tests and the hooks in
- * `skipHooks` are left out. All other hooks are refused, because the chart may need them.
+ * `skipHooks` are left out. All other hooks are refused, because the application may need them.
  */
 export function convertHooks(files: readonly ObjectFile[], skipHooks: readonly string[]): ConvertedHooks {
-  const result: ConvertedHooks = { files: [], faults: [], warnings: [], usedSkipHooks: [] };
+  const result: ConvertedHooks = { files: [], faults: [], refused: [], usedSkipHooks: [] };
   for (const file of files) {
-    const { object, where } = file;
+    const { object } = file;
     const events = listIn(object, HOOK).filter((event) => !/^test(?:-success|-failure)?$/.test(event));
     const matching = skipHooks.filter((name) => matchesName(name, object.metadata.name));
     const problem = problemOf(object, events);
     if (objectAt(object.metadata, "annotations")[HOOK] === undefined) result.files.push(file);
     else if (matching.length > 0) result.usedSkipHooks.push(...matching);
-    else if (events.length === 0) result.warnings.push(`${where("")}: the Helm test is left out`);
+    else if (events.length === 0) continue;
     else if (problem === null) result.files.push(asOrdinaryObject(file, events));
     else {
-      const fix = `disable it in the values, or list ${object.metadata.name} under skipHooks; if you need its work, write it under content.manifests`;
+      const skip = `list ${object.metadata.name} under skipHooks`;
+      const fix =
+        file.release === undefined
+          ? `remove the object, or ${skip}; if sites should apply it with each version, remove the annotation ${HOOK}`
+          : `disable it in the values, or ${skip}; if you need its work, write it under content.manifests`;
       const message = `the Helm hook ${events.join(",")} is not supported: ${problem}`;
-      result.faults.push(new AppError("unsupported", message, { where: where(""), fix }));
+      result.faults.push(new AppError("unsupported", message, { where: locationIn(file, ""), fix }));
+      result.refused.push(file);
     }
   }
   return result;
@@ -73,14 +79,19 @@ function problemOf(object: KubeObject, events: readonly string[]): string | null
   return isTemporary && !mayStay ? "Helm deletes this object after the hooks, and a site would keep it" : null;
 }
 
-function asOrdinaryObject(file: ObjectFile, events: readonly string[]): ObjectFile {
-  const { annotations: _, ...metadata } = file.object.metadata;
-  const all = objectAt(file.object.metadata, "annotations");
+/** Returns the same object if it is no Helm hook. */
+export function withoutHook(object: KubeObject): KubeObject {
+  const all = objectAt(object.metadata, "annotations");
+  if (all[HOOK] === undefined) return object;
+  const { annotations: _, ...metadata } = object.metadata;
   const kept = Object.entries(all).filter(([name]) => !name.startsWith(HOOK));
-  const object = {
-    ...file.object,
-    metadata: { ...metadata, ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) },
-  } as KubeObject;
+  const annotations = kept.length > 0 ? { annotations: Object.fromEntries(kept) } : {};
+  return { ...object, metadata: { ...metadata, ...annotations } } as KubeObject;
+}
+
+function asOrdinaryObject(file: ObjectFile, events: readonly string[]): ObjectFile {
+  const all = objectAt(file.object.metadata, "annotations");
+  const object = withoutHook(file.object);
   // Helm treats a weight that is not a whole number as 0.
   const weight = /^[+-]?\d+$/.test(String(all[WEIGHT])) ? Number(all[WEIGHT]) : 0;
   return {
@@ -111,7 +122,9 @@ export function unusedSkipHookWarnings(
   where: (pointer: string) => string,
 ): string[] {
   return skipHooks.flatMap((name, index) =>
-    used.includes(name) ? [] : [`${where(`/skipHooks/${index}`)}: the chart has no hook named ${name}`],
+    used.includes(name)
+      ? []
+      : [`${where(`/skipHooks/${index}`)}: the bundle has no hook named ${name}, so correct or remove this name`],
   );
 }
 

@@ -1,132 +1,71 @@
 import { writeFile } from "node:fs/promises";
 import { join, posix } from "node:path";
-import type { VariableDeclaration } from "../../../shared/contract/documents/variable.ts";
-import { AppError } from "../../../shared/errors.ts";
+import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
 import { formatRef, refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { listFirst } from "../../../shared/list-first.ts";
 import { allVariables } from "../../../shared/render/secret-variables.ts";
-import { withDetails } from "../../error-details.ts";
-import { type BundleFolder, isOutsideRepository, readCommittedText } from "../../git/repository.ts";
+import type { BundleFolder } from "../../git/repository.ts";
 import type { BundleSource } from "../bundle-source.ts";
-import { combineErrors, ErrorList } from "../error-list.ts";
+import type { LeftOutObject } from "../checks/missing-apis.ts";
 import type { Harm } from "../harms.ts";
 import { checkChartSecrets, withGuards } from "../secrets/chart-secrets.ts";
-import {
-  type ChartFiles,
-  readChartFiles,
-  requireBoundedChartFile,
-  sourceOf,
-  withChangedTemplates,
-} from "./chart-files.ts";
-import { type HelmContent, withoutParents } from "./chart-source.ts";
-import type { ChartTrial } from "./chart-trial.ts";
+import type { BundleContent, ReadOptions } from "./bundle-content.ts";
+import { mappingIn } from "./chart-files.ts";
+import type { HelmContent } from "./chart-source.ts";
+import { type ChartTrial, counterpartOf } from "./chart-trial.ts";
 import { setDefaultNamespace } from "./default-namespace.ts";
-import { apiArguments, withListedApisOnly } from "./helm-capabilities.ts";
 import { withSteadyClock } from "./helm-clock.ts";
 import { doubleDollarWarnings, keepDoubleDollars } from "./helm-dollars.ts";
 import { withEncodings } from "./helm-encodings.ts";
 import { findGenerated, type GeneratedObjects } from "./helm-generated.ts";
-import { type ConvertedHooks, convertHooks, hookOrderErrors, unusedSkipHookWarnings } from "./helm-hooks.ts";
+import { hookOrderErrors } from "./helm-hooks.ts";
+import { answersFor } from "./helm-lookups.ts";
 import {
-  inFixedOrder,
-  mapActions,
-  mayDifferInUpgrade,
-  queriedApis,
-  templateWarnings,
-  usesTime,
-} from "./helm-templates.ts";
-import { installJobs } from "./helm-upgrade.ts";
-import { hasVariable, refuseEncryptedValues, type Values, valuesFileWith } from "./helm-values.ts";
+  type Chart,
+  type Output,
+  ownValuesOf,
+  template,
+  templateUpgrade,
+  valuesByGroup,
+  withChart,
+} from "./helm-run.ts";
+import { queriedApis, usesTime } from "./helm-templates.ts";
+import { upgradeHarms } from "./helm-upgrade.ts";
+import { hasVariable, type Values, valuesFileWith } from "./helm-values.ts";
 import { checkChartVariables } from "./helm-variables.ts";
-import { requireBoundedYaml } from "./input-limits.ts";
-import { findLockedChart } from "./locked-chart.ts";
 import type { ObjectFile } from "./manifests.ts";
-import { findTool, runTool, versionOf } from "./run-tool.ts";
-import { siteGroups } from "./site-groups.ts";
-import { sharedValues } from "./source-paths.ts";
+import { versionOf } from "./run-tool.ts";
 import { staleSubcharts } from "./stale-subcharts.ts";
-import { parseToolOutput, splitDocuments, stderrLines, toolError } from "./tool-output.ts";
-import { findVariants, type Rendering, type Variant } from "./variants.ts";
-import { type Workspace, withWorkspace } from "./workspace.ts";
-
-/** This is the oldest supported Kubernetes. Newer releases accept its objects. */
-export const KUBE_VERSION = "1.30";
-
-/** Holds what all runs of Helm in one build have in common. */
-interface Chart {
-  helm: string;
-  kubernetes: string;
-  bundle: BundleFolder;
-  workspace: Workspace;
-  content: HelmContent;
-  /** This is the chart's folder or archive, relative to bundle.yaml. */
-  path: string;
-  templates: ChartFiles;
-  /** Holds the text of each values file, including the chart's own. */
-  texts: ReadonlyMap<string, string>;
-  location: string;
-  variables: Readonly<Record<string, VariableDeclaration>>;
-  secretVariables: readonly string[];
-}
+import { findVariants, type Rendering } from "./variants.ts";
 
 /** Runs `helm template` on a chart of the commit, for each group of sites with its own values. */
-export async function renderHelm(
+export function renderHelm(
   bundle: BundleFolder,
   content: HelmContent,
-  { policy: { variables = {}, secretVariables = [] }, clusterScoped, where }: BundleSource,
-  delegatedKinds: readonly string[],
-): Promise<{
-  files: ObjectFile[];
-  variants: Variant[];
-  inputs: Record<string, string>;
-  faults: AppError[];
-  warnings: string[];
-  harms: Harm[];
-}> {
-  const location = where(`${content.at}/helm`);
-  const helm = await findHelm(location);
-  const { path, inputs } = await findChart(bundle, content, location);
-  const { texts, warnings } = await readValuesFiles(bundle, content, path);
-  const templates = await readChartFiles(bundle, posix.join(bundle.path, path));
-  const [, minor = "", patch = ".0"] = /^v?(\d+\.\d+)(\.\d+)?$/.exec(content.kubeVersion ?? KUBE_VERSION) ?? [];
-  const kubernetes = `v${minor}${patch}`;
-  const unknownApis = content.apiVersions === undefined ? queriedApis(templates) : [];
-  return await withChartWorkspace(bundle, path, sharedValues(bundle, content), async (workspace) => {
+  source: BundleSource,
+  { delegatedKinds, findsHarms }: ReadOptions,
+): Promise<BundleContent> {
+  const { clusterScoped, where } = source;
+  return withChart(bundle, content, source, async (chart) => {
+    const { helm, workspace, templates, variables, secretVariables } = chart;
     const version = await versionOf(
       { file: helm, args: ["version", "--template", "{{.Version}}"], home: workspace.home },
       /^\s*(v\d+\.\d+\S*)/,
     );
-    const chart = {
-      helm,
-      kubernetes,
-      bundle,
-      workspace,
-      content,
-      path,
-      templates,
-      texts,
-      location,
-      variables,
-      secretVariables,
-    };
-    const [renderings, trials, outputs]: [Rendering[], ChartTrial[], ConvertedHooks[]] = [[], [], []];
+    const [renderings, trials, outputs]: [Rendering[], ChartTrial[], Output[]] = [[], [], []];
+    const warnings: string[] = [];
     const harms: Harm[] = [];
+    const leftOut: LeftOutObject[] = [];
     const isCommitted = typeof content.chart === "string" && content.git === undefined;
-    const faults = isCommitted ? staleSubcharts(templates, posix.join(bundle.path, path)) : [];
+    const faults = isCommitted ? staleSubcharts(templates, posix.join(bundle.path, chart.path)) : [];
     const names = [...Object.keys(variables), ...secretVariables];
     for (const { folder, selectors, values } of valuesByGroup(content, where("/overlays"))) {
       const { output, generated } = await templateTwice(chart, values);
       faults.push(...output.faults, ...generated.faults);
-      // An error here is not an error of the bundle, because the sites may not have these APIs.
-      const withApis =
-        unknownApis.length === 0 ? output : await template(chart, values, unknownApis).catch(() => output);
-      if (generated.changing.length === 0)
-        warnings.push(...missingObjectsWarning(output, withApis, unknownApis, location));
-      // Some charts refuse an upgrade unless they can look up a password in the cluster.
-      const asUpgrade = mayDifferInUpgrade(templates)
-        ? await template(chart, values, content.apiVersions, ["--is-upgrade"]).catch(() => output)
-        : output;
-      harms.push(...installJobs(output.files, asUpgrade.files));
+      // A chart that differs in each run is refused anyway, and cannot be compared.
+      if (findsHarms && generated.changing.length === 0) {
+        leftOut.push(...(await leftOutObjects(chart, values, output)));
+        harms.push(...(await harmsOfUpgrade(chart, values, output)));
+      }
       outputs.push(output);
       const repeatable = withoutObjects(trialOf(chart, values, output), generated.changing);
       const trial = usesTime(templates) ? withSteadyClock(repeatable, (fault) => faults.push(fault)) : repeatable;
@@ -149,11 +88,12 @@ export async function renderHelm(
     }
     const checked = await checkChartVariables(trials, variables, where);
     const secrets = await checkChartSecrets(trials, secretVariables, where);
-    const usedSkipHooks = outputs.flatMap((output) => output.usedSkipHooks);
     return {
       ...findVariants(renderings),
       harms,
-      inputs: { helm: version, kubernetes, ...inputs },
+      leftOut,
+      usedSkipHooks: outputs.flatMap((output) => output.usedSkipHooks),
+      inputs: { helm: version, kubernetes: chart.kubernetes, ...chart.inputs },
       faults: [
         ...faults,
         ...hookOrderErrors(renderings.flatMap(({ files }) => files)),
@@ -162,8 +102,6 @@ export async function renderHelm(
       ],
       warnings: [
         ...outputs.flatMap((output) => output.warnings),
-        ...unusedSkipHookWarnings(content.skipHooks, usedSkipHooks, (pointer) => where(content.at + pointer)),
-        ...templateWarnings(templates),
         ...warnings,
         ...checked.warnings,
         ...secrets.warnings,
@@ -172,40 +110,44 @@ export async function renderHelm(
   });
 }
 
-function withChartWorkspace<T>(
-  bundle: BundleFolder,
-  chart: string,
-  shared: readonly string[],
-  work: (workspace: Workspace) => Promise<T>,
-): Promise<T> {
-  const folder = posix.join(bundle.path, chart, "/");
-  const change = (template: string): string => mapActions(template, withListedApisOnly);
-  return withWorkspace(bundle, shared, work, (path, bytes) => {
-    if (!`${path}/`.startsWith(folder)) return bytes;
-    requireBoundedChartFile(path, bytes);
-    return withChangedTemplates(path, bytes, change);
-  });
+/** Finds the objects that the chart renders only for clusters with further APIs. */
+async function leftOutObjects(chart: Chart, values: readonly string[], output: Output): Promise<LeftOutObject[]> {
+  const { apiVersions } = chart.content;
+  const listed = apiVersions ?? [];
+  // Sites run k3s, which never has the APIs of OpenShift.
+  const apis = queriedApis(chart.templates).filter((api) => !listed.includes(api) && !api.includes("openshift.io"));
+  if (apis.length === 0) return [];
+  // An error here is not an error of the bundle, because the sites may not have these APIs.
+  const { files } = await template(chart, values, [...listed, ...apis]).catch(() => output);
+  return files
+    .filter((file) => counterpartOf(file, output.files) === undefined)
+    .map(({ object }) => ({ object, apis, isAnswered: apiVersions !== undefined, where: chart.location }));
 }
 
-export async function findHelm(where: string): Promise<string> {
-  const helm = await findTool(["helm"]);
-  if (helm !== null) return helm;
-  const fix = "install it: https://helm.sh/docs/intro/install";
-  throw new AppError("config", "helm is not on the PATH", { where, fix });
-}
-
-async function findChart(
-  bundle: BundleFolder,
-  { chart, releaseName }: HelmContent,
-  where: string,
-): Promise<{ path: string; inputs: Record<string, string> }> {
-  if (typeof chart === "string") {
-    const fix = "correct the path, commit the chart, or name it as { repository, name, version }";
-    await readRequired(bundle, `${chart}/Chart.yaml`, where, fix);
-    return { path: chart, inputs: {} };
-  }
-  const { path, version, digest } = await findLockedChart(bundle, chart, where);
-  return { path, inputs: { [`chart ${releaseName}`]: `${chart.repository}/${chart.name}:${version}@${digest}` } };
+async function harmsOfUpgrade(chart: Chart, values: readonly string[], output: Output): Promise<Harm[]> {
+  const { content, templates } = chart;
+  const withAllHooks = ({ files, refused }: Output): ObjectFile[] => [...files, ...refused];
+  const objectsIn = (each: Output) => withAllHooks(each).map(({ object }) => object);
+  const texts = [...templates].filter(([path]) => !path.endsWith("NOTES.txt")).map(([, text]) => text);
+  const defaults = chart.texts.get(ownValuesOf(chart.path)) ?? "";
+  const given = values.map((file) => chart.texts.get(file)).join("\n");
+  const charts = [...templates].filter(([path]) => path.endsWith("/Chart.yaml")).map(([, text]) => mappingIn(text));
+  const { releaseName: release, namespace } = content;
+  const compare = (installed: Output): Promise<Harm[]> =>
+    upgradeHarms(withAllHooks(installed), {
+      release,
+      where: chart.location,
+      texts: [...texts, defaults, given.replaceAll('\\"', '"')],
+      versions: charts.flatMap(({ version, appVersion }) => [String(version), String(appVersion)]),
+      answers: () =>
+        answersFor({ release, namespace, objects: objectsIn(installed), templates: texts, defaults, values: given }),
+      render: async (change, definition) => withAllHooks(await templateUpgrade(chart, values, change, definition)),
+    });
+  const harms = await compare(output);
+  if (harms.length === 0 || !usesTime(templates)) return harms;
+  // A new minute may have begun between the runs.
+  const later = await template(chart, values);
+  return equalJson(objectsIn(later), objectsIn(output)) ? harms : await compare(later);
 }
 
 /**
@@ -228,26 +170,12 @@ function withoutObjects(trial: ChartTrial, changing: readonly ObjectFile[]): Cha
 }
 
 /**
- * Returns each list of values files that a site can have, with its sites. The shortest list comes
- * first.
- */
-function valuesByGroup(content: HelmContent, where: string): (Omit<Rendering, "files"> & { values: string[] })[] {
-  const groups = siteGroups(content.groupValues, where).toSorted((a, b) => a.matching.length - b.matching.length);
-  const byFolder = Map.groupBy(groups, ({ matching }) => matching.map(({ file }) => withoutParents(file)).join("/"));
-  return [...byFolder].map(([folder, same]) => ({
-    folder,
-    selectors: same.map(({ sites }) => sites),
-    values: [...content.values, ...(same[0]?.matching ?? [])].map(({ file }) => file),
-  }));
-}
-
-/**
  * If a new minute begins between two runs, a third run distinguishes the time from random values.
  */
 async function templateTwice(
   chart: Chart,
   values: readonly string[],
-): Promise<{ output: ConvertedHooks; generated: GeneratedObjects }> {
+): Promise<{ output: Output; generated: GeneratedObjects }> {
   const { templates, location } = chart;
   const [first, second] = [await template(chart, values), await template(chart, values)];
   const generated = findGenerated(first.files, second.files, templates, location);
@@ -256,39 +184,7 @@ async function templateTwice(
   return { output: second, generated: findGenerated(second.files, third.files, templates, location) };
 }
 
-async function template(
-  { helm, kubernetes, bundle, workspace, content, path, templates, texts, location }: Chart,
-  values: readonly string[],
-  apis: readonly string[] = content.apiVersions ?? [],
-  flags: readonly string[] = [],
-): Promise<ConvertedHooks> {
-  const args = ["template", content.releaseName, join(workspace.content, path), "--include-crds", ...flags];
-  args.push("--kube-version", kubernetes, "--namespace", content.namespace);
-  args.push(...values.flatMap((file) => ["--values", join(workspace.content, file)]));
-  args.push(...apiArguments(kubernetes, apis));
-  const { stdout, stderr } = await runTool({ file: helm, args, home: workspace.home }).catch((error: unknown) => {
-    const hasVariables = values.some((file) => hasVariable(texts.get(file) ?? "", "[A-Z][A-Z0-9_]*"));
-    const groups = values.slice(content.values.length);
-    const where = groups.length === 0 ? location : `${location}, with ${groups.join(" and ")}`;
-    throw suggestFix(toolError(error, workspace.content, bundle.path, where), hasVariables);
-  });
-  const folder = posix.join(bundle.path, path);
-  const documents = inFixedOrder(splitDocuments(stdout), templates).map((text) => ({
-    path: templatePath(text, folder, templates),
-    text,
-  }));
-  const warnings = stderrLines(stderr, workspace.content, bundle.path).map((line) => `${location}: helm: ${line}`);
-  const output = parseToolOutput({ documents, warnings }, location);
-  const files = output.files.map((file) => ({ ...file, release: content.releaseName }));
-  const converted = convertHooks(files, content.skipHooks);
-  return {
-    ...converted,
-    faults: [...output.faults, ...converted.faults],
-    warnings: [...output.warnings, ...converted.warnings],
-  };
-}
-
-function trialOf(chart: Chart, values: readonly string[], { files, faults }: ConvertedHooks): ChartTrial {
+function trialOf(chart: Chart, values: readonly string[], { files, faults }: Output): ChartTrial {
   const own = [ownValuesOf(chart.path), ...values].map((file) => ({ file, text: chart.texts.get(file) ?? "" }));
   const { variables, secretVariables } = chart;
   const names = [...Object.keys(variables), ...secretVariables];
@@ -310,75 +206,4 @@ function trialOf(chart: Chart, values: readonly string[], { files, faults }: Con
   const withoutComments = own.map(({ text }) => text.replaceAll(/^\s*#.*$/gm, ""));
   const markers = new Map(names.map((name) => [name, `\${${name}}`]));
   return { valuesText: withoutComments.join("\n"), markers, secretVariables, files, renderWith };
-}
-
-function suggestFix(error: unknown, hasVariables: boolean): unknown {
-  if (!(error instanceof Error)) return error;
-  if (error.message.includes("requires kubeVersion")) {
-    return withDetails(error, { fix: "set content.kubeVersion to the oldest Kubernetes of the bundle's sites" });
-  }
-  if (!hasVariables || !/got string|given: string|for comparison|wrong type for value/.test(error.message))
-    return error;
-  return withDetails(error, {
-    fix: "the chart sees a variable as the text ${NAME}: if it needs a number or a boolean there, give each group of sites its own values file under overlays",
-  });
-}
-
-async function readRequired(bundle: BundleFolder, file: string, where: string, fix: string): Promise<string> {
-  const path = posix.join(bundle.path, file);
-  const text = isOutsideRepository(path) ? null : await readCommittedText(bundle, path);
-  if (text !== null) return text;
-  throw new AppError("config", `there is no ${path} in the commit`, { where, fix });
-}
-
-async function readValuesFiles(
-  bundle: BundleFolder,
-  content: HelmContent,
-  chart: string,
-): Promise<{ texts: Map<string, string>; warnings: string[] }> {
-  const own = ownValuesOf(chart);
-  const texts = new Map([[own, (await readCommittedText(bundle, `${bundle.path}/${own}`)) ?? ""]]);
-  const warnings: string[] = [];
-  const errors = new ErrorList();
-  for (const { file, where } of [...content.values, ...content.groupValues]) {
-    const text = await errors.attempt(
-      () => readRequired(bundle, file, where, "correct the path, or commit the file"),
-      "",
-    );
-    texts.set(file, text);
-    if (splitDocuments(text).length > 0) continue;
-    warnings.push(`${where}: ${bundle.path}/${file} has no values, only comments or nothing at all`);
-  }
-  for (const [file, text] of texts) {
-    requireBoundedYaml(text, `${bundle.path}/${file}`);
-    await errors.attempt(() => refuseEncryptedValues(text, `${bundle.path}/${file}`), undefined);
-  }
-  if (errors.sorted().length > 0) throw combineErrors(errors.sorted());
-  return { texts, warnings };
-}
-
-function ownValuesOf(chart: string): string {
-  return posix.join(chart, "values.yaml");
-}
-
-/** Helm names the template of each document in a comment: `# Source: <chart>/templates/x.yaml`. */
-function templatePath(document: string, chart: string, templates: ChartFiles): string {
-  const template = /^# Source: [^/\n]+\/(.+)$/m.exec(document)?.[1];
-  return template === undefined ? `helm template ${chart}` : sourceOf(templates, chart, template);
-}
-
-/** Names the objects that the chart only renders for clusters with certain APIs. */
-function missingObjectsWarning(
-  output: ConvertedHooks,
-  withApis: ConvertedHooks,
-  apis: readonly string[],
-  where: string,
-): string[] {
-  const names = new Set(output.files.map(({ object }) => formatRef(refOf(object))));
-  const missing = withApis.files.map(({ object }) => formatRef(refOf(object))).filter((name) => !names.has(name));
-  if (missing.length === 0) return [];
-  return [
-    `${where}: the chart leaves out ${listFirst(missing, 5)}, because the sites may lack an API: ` +
-      `list the APIs that they have under content.apiVersions, or [] for none: ${apis.join(", ")}`,
-  ];
 }

@@ -87,7 +87,7 @@ export function readManifests(files: readonly { path: string; text: string }[]):
   const objects = files.flatMap(({ path, text }) => {
     const documents = collectErrors(() => {
       const yaml = readWithoutQuotingSecrets(text, path);
-      warnings.push(...yaml.warnings);
+      warnings.push(...yaml.warnings.filter((warning) => !isFileMode(warning, text)));
       return yaml.documents;
     });
     return documents.flatMap(({ value, lineOf, quotingOf }) => {
@@ -107,6 +107,16 @@ export function readManifests(files: readonly { path: string; text: string }[]):
     }),
   );
   return { files: built, faults, warnings };
+}
+
+/** Kubernetes' own manual writes the mode of a volume's files in octal, as kubectl reads it. */
+function isFileMode({ where, text }: YamlWarning, yaml: string): boolean {
+  if (!/^0[0-7]{3}$/.test(text)) return false;
+  const lines = yaml.split("\n");
+  const at = Number(where.split(":").at(-1)) - 1;
+  const hasKey = (key: string): boolean => lines[at]?.includes(`${key}: ${text}`) === true;
+  // An item of a volume has its `mode` next to its `path`.
+  return hasKey("defaultMode") || (hasKey("mode") && /\bpath:/.test(lines.slice(Math.max(0, at - 2), at + 3).join()));
 }
 
 /** A pipeline posts errors and warnings as a comment, so they must not quote a Secret's value. */

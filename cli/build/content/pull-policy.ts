@@ -17,6 +17,7 @@ import { matchesObject } from "../../../shared/kubernetes/object-selector.ts";
 import { pinnedDigest } from "../../../shared/render/images.ts";
 import { containersOf, podTemplatesOf } from "../../../shared/render/pod-template.ts";
 import type { RenderedFile } from "../../../shared/render/render.ts";
+import { repositoryOf } from "../harm-details.ts";
 import { type Harm, subjectOf } from "../harms.ts";
 import type { ObjectFile } from "./manifests.ts";
 
@@ -54,6 +55,7 @@ export function pullPolicyHarms({ path, object }: RenderedFile, ignore: IgnoreRu
     return {
       kind: "always-pull",
       subject: subjectOf(object),
+      details: [use.fields["name"] ?? "", repositoryOf(String(use.fields[use.imageKey]))],
       message: "the registry is asked at every start, so after a reboot without a network the Pod stays down",
       fix: `write \`${use.policyKey}: IfNotPresent\``,
       where: `files/${path} ${formatRef(refOf(object))} ${use.path}/${key}`,

@@ -3,39 +3,25 @@ import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, filesAt, missingPath, readTexts } from "../../git/repository.ts";
 import type { BundleSource, ContentSource, FolderContent } from "../bundle-source.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
-import type { Harm } from "../harms.ts";
+import type { BundleContent, ReadOptions } from "./bundle-content.ts";
 import { setDefaultNamespace } from "./default-namespace.ts";
 import { renderHelm } from "./helm.ts";
+import { convertHooks, unusedSkipHookWarnings } from "./helm-hooks.ts";
 import { renderKustomize } from "./kustomize.ts";
 import { copyOf, verifyCopies } from "./locked-git.ts";
-import { formatYamlWarning, type ObjectFile, readManifests } from "./manifests.ts";
+import { formatYamlWarning, readManifests } from "./manifests.ts";
 import { dropNullFields } from "./null-fields.ts";
-import type { Variant } from "./variants.ts";
-
-/** Holds the objects of a bundle, as a commit or tree has them. */
-export interface BundleContent {
-  files: ObjectFile[];
-  faults: AppError[];
-  /** Lists the tools that the build used, with their versions. */
-  inputs: Record<string, string>;
-  warnings: string[];
-  /** Only charts have these. */
-  harms?: readonly Harm[];
-  /** This is set for a chart whose values differ between groups of sites. */
-  variants?: readonly Variant[];
-}
 
 type Part = BundleContent & { folder: string };
 
-/** `delegatedKinds` are the kinds that the root allows for the bundle. */
 export async function readContent(
   bundle: BundleFolder,
   source: BundleSource,
-  delegatedKinds: readonly string[],
+  options: ReadOptions,
 ): Promise<BundleContent> {
   const { inputs, withOrigins } = await verifyCopies(bundle, source);
   const errors = new ErrorList();
-  const content = await errors.attempt(() => readObjects(bundle, source, delegatedKinds), null);
+  const content = await errors.attempt(() => readObjects(bundle, source, options), null);
   const locate = (fault: AppError): AppError => {
     const [message, where] = [withOrigins(fault.message), fault.where && withOrigins(fault.where)];
     return message === fault.message && where === fault.where
@@ -48,15 +34,20 @@ export async function readContent(
     files: dropNullFields(content.files).map((file) => ({ ...file, where: (at) => withOrigins(file.where(at)) })),
     faults: content.faults.map(locate),
     inputs: { ...content.inputs, ...inputs },
-    warnings: content.warnings.map(withOrigins),
+    warnings: [...content.warnings.map(withOrigins), ...skipHookWarnings(source, content.usedSkipHooks ?? [])],
+    harms: (content.harms ?? []).map((harm) => ({ ...harm, where: harm.where && withOrigins(harm.where) })),
   };
 }
 
-async function readObjects(
-  bundle: BundleFolder,
-  source: BundleSource,
-  delegatedKinds: readonly string[],
-): Promise<BundleContent> {
+function skipHookWarnings({ content, skipHooks, where }: BundleSource, used: readonly string[]): string[] {
+  const lists = [{ at: "/content", skipHooks }, ...(content.by === "helm" ? content.charts : [])];
+  const warnings = lists.flatMap((list) =>
+    unusedSkipHookWarnings(list.skipHooks, used, (pointer) => where(list.at + pointer)),
+  );
+  return [...new Set(warnings)];
+}
+
+async function readObjects(bundle: BundleFolder, source: BundleSource, options: ReadOptions): Promise<BundleContent> {
   const { content } = source;
   switch (content.by) {
     case "nothing":
@@ -65,7 +56,7 @@ async function readObjects(
     case "kustomize": {
       const read = await readFolder(bundle, content, source);
       if (content.namespace === undefined) return read;
-      const placed = setDefaultNamespace(read.files, content.namespace, delegatedKinds, source.clusterScoped);
+      const placed = setDefaultNamespace(read.files, content.namespace, options.delegatedKinds, source.clusterScoped);
       // SOPS authenticates the metadata too, so an encrypted file must stay as it is.
       return {
         ...read,
@@ -73,11 +64,26 @@ async function readObjects(
       };
     }
     case "helm":
-      return await readCharts(bundle, content, source, delegatedKinds);
+      return await readCharts(bundle, content, source, options);
   }
 }
 
-async function readFolder(
+/** A Helm hook means the same here as in a chart, because manifests are often a rendered chart. */
+async function readFolder(bundle: BundleFolder, content: FolderContent, source: BundleSource): Promise<BundleContent> {
+  const read = await readFolderAsWritten(bundle, content, source);
+  // An encrypted file must stay as it is.
+  const converted = read.files.map((file) =>
+    "sops" in file.object ? { files: [file], faults: [], usedSkipHooks: [] } : convertHooks([file], source.skipHooks),
+  );
+  return {
+    ...read,
+    files: converted.flatMap(({ files }) => files),
+    faults: [...read.faults, ...converted.flatMap(({ faults }) => faults)],
+    usedSkipHooks: converted.flatMap(({ usedSkipHooks }) => usedSkipHooks),
+  };
+}
+
+async function readFolderAsWritten(
   bundle: BundleFolder,
   { by, folder, git }: FolderContent,
   source: BundleSource,
@@ -93,7 +99,7 @@ async function readCharts(
   bundle: BundleFolder,
   { charts, others }: Extract<ContentSource, { by: "helm" }>,
   source: BundleSource,
-  delegatedKinds: readonly string[],
+  options: ReadOptions,
 ): Promise<BundleContent> {
   const errors = new ErrorList();
   const parts: Part[] = [];
@@ -102,7 +108,7 @@ async function readCharts(
     if (part !== null) parts.push({ ...part, folder });
   };
   for (const chart of charts) {
-    const render = () => renderHelm(bundle, chart, source, delegatedKinds);
+    const render = () => renderHelm(bundle, chart, source, options);
     await add(chart.at === "/content" ? "" : `charts/${chart.releaseName}`, render);
   }
   if (others !== undefined) await add(others.by, () => readFolder(bundle, others, source));
@@ -136,6 +142,8 @@ function mergeParts(parts: readonly Part[]): BundleContent {
     inputs: Object.fromEntries(all.flatMap(({ inputs }) => Object.entries(inputs))),
     warnings: all.flatMap(({ warnings }) => warnings),
     harms: all.flatMap(({ harms = [] }) => harms),
+    leftOut: all.flatMap(({ leftOut = [] }) => leftOut),
+    usedSkipHooks: all.flatMap(({ usedSkipHooks = [] }) => usedSkipHooks),
   };
 }
 

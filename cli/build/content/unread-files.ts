@@ -20,6 +20,7 @@ import { secretFilePattern } from "../secrets/encrypted-files.ts";
 import { LOCKED_GIT } from "./git-source.ts";
 import { boundedInputs } from "./kustomize-inputs.ts";
 import { LOCKED_CHARTS } from "./locked-chart.ts";
+import { neededChartFiles, partsOfChart } from "./needed-chart-files.ts";
 import { MANIFEST } from "./read-content.ts";
 import { sourceAt } from "./source-paths.ts";
 
@@ -28,9 +29,6 @@ type Files = ReadonlyMap<string, Buffer>;
 
 /** These files decide what Git stores, and so what every clone builds. */
 const GIT_SETTINGS: ReadonlySet<string> = new Set([".gitattributes", ".gitignore"]);
-/** Helm reads these paths in a chart and its subcharts. See https://helm.sh/docs/topics/charts/. */
-const CHART_PART =
-  /^(?:charts\/[^/]+\/)*(?:(?:Chart|requirements)\.(?:yaml|lock)|values\.(?:yaml|schema\.json)|\.helmignore|(?:templates|crds)\/.+|charts\/[^/]+\.tgz)$/;
 
 /**
  * Returns the files below `paths` that `bundle` has and `commit` lacks, and that no build reads. It
@@ -51,13 +49,14 @@ export async function unreadNewFiles(
   if (source === null) return [];
   const contents = new Map<string, Buffer>();
   for (const file of regular) contents.set(file.path, await contentOf(bundle.folder, file));
-  const read = await new ErrorList().attempt(() => filesThatBuildReads(bundle.path, source, contents), added);
-  const isRead = new Set(read);
-  return added.filter((path) => !isRead.has(path));
+  const named = new Set(await new ErrorList().attempt(() => filesThatBuildReads(bundle.path, source, contents), added));
+  const others = added.filter((path) => !named.has(path));
+  const needed = await neededChartFiles(bundle, source, contents, others);
+  return others.filter((path) => !needed.includes(path));
 }
 
 /** A file above the limit counts as empty. If the build reads that file, the build refuses it. */
-async function contentOf(folder: string, file: CommittedFile): Promise<Buffer> {
+export async function contentOf(folder: string, file: CommittedFile): Promise<Buffer> {
   try {
     const [read] = await readFiles(folder, [file]);
     return read?.bytes ?? Buffer.alloc(0);
@@ -96,7 +95,8 @@ export async function requireCommittedSources(
   });
 }
 
-function filesThatBuildReads(bundle: string, source: BundleSource, files: Files): string[] {
+/** Leaves out what a template reads through `.Files`, because only Helm can tell that. */
+export function filesThatBuildReads(bundle: string, source: BundleSource, files: Files): string[] {
   const { content } = source;
   const inBundle = (path: string): string => posix.join(bundle, path);
   const charts = content.by === "helm" ? content.charts : [];
@@ -119,7 +119,7 @@ function filesThatBuildReads(bundle: string, source: BundleSource, files: Files)
     ...pathsBelow(inBundle(LOCKED_GIT), files),
     ...pathsBelow(inBundle(LOCKED_CHARTS), files),
     ...(folder === undefined || folder.by === "nothing" ? [] : filesOfFolder(bundle, folder, files)),
-    ...charts.flatMap(({ chart }) => (typeof chart === "string" ? filesOfChart(inBundle(chart), values, files) : [])),
+    ...charts.flatMap(({ chart }) => (typeof chart === "string" ? partsOfChart(inBundle(chart), files) : [])),
   ];
 }
 
@@ -128,14 +128,6 @@ function filesOfFolder(bundle: string, { by, folder }: FolderContent, files: Fil
   if (by === "manifests") return pathsBelow(path, files).filter((file) => MANIFEST.test(file));
   const bytes = (file: string): Buffer => files.get(file) ?? Buffer.alloc(0);
   return [...boundedInputs({ has: (file) => files.has(file), bytes }, path)];
-}
-
-/** A template can read any file of its chart through `.Files`, also by a name that it computes. */
-function filesOfChart(chart: string, values: readonly string[], files: Files): string[] {
-  const all = pathsBelow(chart, files);
-  const parts = all.filter((path) => CHART_PART.test(posix.relative(chart, path)));
-  const usesFiles = [...parts, ...values].some((path) => files.get(path)?.includes(".Files"));
-  return usesFiles ? all : parts;
 }
 
 function pathsBelow(folder: string, files: Files): string[] {

@@ -128,22 +128,15 @@ export class MissingDigest extends AppError {
   }
 }
 
-/** Adds the digests of the lock. Reports images without a digest, and unused lines. */
-export function pinImages(
-  files: readonly ObjectFile[],
-  lock: ImageLock,
-): { files: ObjectFile[]; faults: AppError[]; warnings: string[] } {
+/** Adds the digests of the lock. Reports images without a digest. */
+export function pinImages(files: readonly ObjectFile[], lock: ImageLock): { files: ObjectFile[]; faults: AppError[] } {
   const unpinned = unpinnedImages(files);
   const missing = unpinnedImages(files, requiredImages).filter(({ image }) => lock.images[image] === undefined);
   const faults = missing.map((image) => new MissingDigest(image, lock.file));
-  const used = new Set(unpinned.map(({ image }) => image));
-  const warnings = Object.keys(lock.images)
-    .filter((image) => !used.has(image))
-    .map((image) => `${lock.where(image)}: no object uses ${image}`);
   const pinned = [...unpinned.filter(({ image }) => lock.images[image] !== undefined), ...missing].map(
     ({ image }): [string, string] => [image, `${image}@${lock.images[image] ?? PLACEHOLDER_DIGEST}`],
   );
-  return { files: replaceImages(files, new Map(pinned)), faults, warnings };
+  return { files: replaceImages(files, new Map(pinned)), faults };
 }
 
 /** Returns each image in these files once, as it is written. */

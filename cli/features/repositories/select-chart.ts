@@ -2,8 +2,9 @@ import { posix } from "node:path";
 import { parseDocument } from "yaml";
 import { isJsonObject, type JsonObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { type RepositoryChart, repositoryChart } from "../../build/content/chart-source.ts";
+import { helmFilter } from "../../build/content/helm-ignore.ts";
 import type { CommitTree } from "./commit-tree.ts";
-import type { Filter, Selection } from "./selection.ts";
+import type { Selection } from "./selection.ts";
 
 /** Describes a dependency that must be downloaded into `folder` of the copy. */
 export interface MissingChart {
@@ -66,24 +67,4 @@ async function mappingIn(tree: CommitTree, path: string): Promise<JsonObject> {
   const document = parseDocument(await tree.text(path), { schema: "failsafe" });
   const value: unknown = document.errors.length === 0 ? document.toJS() : null;
   return isJsonObject(value) ? value : {};
-}
-
-/**
- * Leaves out what the simple patterns of .helmignore match. Helm applies the whole file again in
- * the build, so a pattern that is not understood here only makes the copy larger. Values files
- * stay, because bundle.yaml may name them.
- */
-function helmFilter(helmignore: string): Filter {
-  const rules = helmignore
-    .split("\n")
-    .map((line) => line.trim())
-    .filter((line) => /^[\w.*/~-]+$/.test(line))
-    .map((line) => {
-      const glob = line.replace(/\/$/, "");
-      const pattern = glob.replace(/^\//, "").replaceAll(".", "\\.").replaceAll(/\*+/g, "[^/]*");
-      return { onlyFolders: glob !== line, matches: new RegExp(`${glob.includes("/") ? "^" : "(?:^|/)"}${pattern}$`) };
-    });
-  return (path, isFolder) =>
-    /^(?:\.helmignore|values[^/]*\.ya?ml)$/.test(path) ||
-    !rules.some(({ onlyFolders, matches }) => (isFolder || !onlyFolders) && matches.test(path));
 }

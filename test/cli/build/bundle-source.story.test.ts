@@ -131,7 +131,7 @@ describe("unencrypted Secrets", () => {
     const key = TILL_YAML.replace('greeting: "yes"', 'tls.key: "-----BEGIN RSA PRIVATE KEY-----\\n"');
     const { err } = await build("plainSecrets: [tls]\n", till(key));
     expect(err).toEqual([
-      "warning: bundles/pos/bundle.yaml:6 /plainSecrets/0: no unencrypted Secret has the name tls",
+      "warning: bundles/pos/bundle.yaml:6 /plainSecrets/0: no unencrypted Secret has the name tls, so correct or remove this name",
       expect.stringMatching(/^policy: a private key in a ConfigMap .*bundles\/pos\/manifests\/till\.yaml:19/),
     ]);
   });

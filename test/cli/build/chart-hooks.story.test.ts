@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { matchesObject } from "../../../shared/kubernetes/object-selector.ts";
 import { ROOT_YAML } from "../fleet-fixture.ts";
-import { type BuildResult, chart, configMap, deployment, job, useChartFleet } from "./chart-fleet.ts";
+import { type BuildResult, bundleYaml, chart, configMap, deployment, job, useChartFleet } from "./chart-fleet.ts";
 
 const { build } = useChartFleet({}, ROOT_YAML.replace('"*.apps"', '"*.apps", "*.batch"'));
 
@@ -110,4 +110,39 @@ test("each hook that a site would run in another way is refused, with the reason
   }
   const skipped = await build(chart(template, "{}", "", `skipHooks: [${Object.keys(refused).join(", ")}]`));
   expect([skipped.err, skipped.objects.length, skipped.manifest?.phases]).toEqual([[], 1, undefined]);
+});
+
+describe("a hook in a plain manifest means the same as in a chart", () => {
+  const plain = (text: string, content = "manifests: own") => ({
+    "bundle.yaml": bundleYaml(`${content}, namespace: shop`),
+    "own/all.yaml": text,
+    "kustomization.yaml": "resources: [own/all.yaml]",
+  });
+  const meaning = (built: BuildResult) => ({
+    code: built.code,
+    errors: built.err.map((line) => line.split(" (")[0]),
+    objects: built.objects.toSorted((a, b) => a.kind.localeCompare(b.kind)),
+    order: order(built),
+  });
+
+  test.each([
+    [PRE, 0, 2],
+    [POST, 0, 2],
+    ["test", 0, 1],
+    ["pre-install", 1, 0],
+    ["post-upgrade", 1, 0],
+    ["pre-delete", 1, 0],
+    [`${PRE},pre-rollback`, 1, 0],
+  ])("%s", async (events, code, count) => {
+    const text = documents(deployment("till"), job(hook("setup", events)));
+    const inManifest = meaning(await build(plain(text)));
+    expect([inManifest.code, inManifest.objects.length]).toEqual([code, count]);
+    expect(inManifest).toEqual(meaning(await build(chart(text, "{}"))));
+  });
+
+  test("also in a kustomization, and with skipHooks", async () => {
+    const text = documents(deployment("till"), job(hook("migrate", PRE)), job(hook("seed", "pre-install")));
+    const built = await build(plain(text, "kustomize: ., skipHooks: [seed]"));
+    expect([built.err, built.objects.length, order(built)]).toEqual([[], 2, ["Job migrate"]]);
+  });
 });

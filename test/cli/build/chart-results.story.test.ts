@@ -34,20 +34,6 @@ const namesAt = async (site: string) =>
 
 describe("a template", () => {
   test.each([
-    ['{{ lookup "v1" "Service" "a" "b" | len }}', "the template uses `lookup`, which finds nothing"],
-    ["{{ if .Release.IsInstall }}create{{ end }}", "IsInstall is always true"],
-    ["{{ $.Release.IsUpgrade }}", "IsUpgrade false"],
-    ["{{ .Release.Revision }}", "Revision 1"],
-  ])("with %s gives a warning with file and line", async (action, words) => {
-    const { code, err } = await build(chart(configMap(`a: b\n  c: x${action}`), "{}"));
-    expect([code, err]).toEqual([
-      0,
-      [expect.stringMatching(/^warning: bundles\/pos\/chart\/templates\/all\.yaml:6: /)],
-    ]);
-    expect(err[0]).toContain(words);
-  });
-
-  test.each([
     ["IsInstall", "only for an installation, but sites would run it again"],
     ["IsUpgrade", "only for an upgrade, so no site would run it"],
   ])("with a Job under %s is refused", async (condition, words) => {
@@ -56,7 +42,7 @@ describe("a template", () => {
     expect([code, err.at(-1)]).toEqual([1, expect.stringMatching(`${words}.*--accept install-job:Job/setup`)]);
   });
 
-  test("gives none for these words in comments, texts, values and notes", async () => {
+  test("is not refused for `lookup` or `IsInstall` in comments, texts, values and notes", async () => {
     const data = `a: lookup {{/* don't "lookup */}}{{ "}} lookup" }} {{ .Values.lookup }} {{ $now := 1 }}`;
     const files = { ...chart(configMap(data), "lookup: 1"), "chart/templates/NOTES.txt": "{{ .Release.IsInstall }}" };
     expect(await build(files)).toMatchObject({ code: 0, err: [] });
@@ -68,17 +54,14 @@ describe("a template", () => {
       ...chart(configMap("a: b"), "{}"),
       "chart/Chart.yaml": `${chartYaml("till")}dependencies: [{ name: dns, version: 1.0.0, alias: inner }]`,
       "dns/Chart.yaml": chartYaml("dns"),
-      [`dns/${long}`]: `{{- $a := len\n  (lookup "v1" "Service" "a" "b") }}\n${configMap("a: 1", "dns")}`,
+      [`dns/${long}`]: `{{- $a := len\n  (lookup "v1" "Service" "a" "b") }}\n${configMap('a: "{{ $a }}"', "dns")}`,
     });
     const folder = join(fleet().folder, "bundles/pos");
     execFileSync("helm", ["package", "dns", "--destination", "chart/charts"], { cwd: folder });
     await rm(join(folder, "dns"), { recursive: true });
     const { err } = await fleet().skerry("bundle", "check", "bundles/pos");
     const file = `bundles/pos/chart/charts/dns-1.0.0.tgz/${long}`;
-    expect(err).toEqual([
-      expect.stringContaining(`warning: ${file}:2: the template uses \`lookup\``),
-      expect.stringContaining(`(${file} v1 ConfigMap `),
-    ]);
+    expect(err).toEqual([expect.stringMatching(`^policy: .*\`lookup\`.*\\(${file} v1 ConfigMap `)]);
   });
 });
 
@@ -133,6 +116,18 @@ test("`$${` of a committed chart keeps its meaning, and the warning says how to 
   const intended = configMap("a: $$${1}:9100\n  b: $${STORE} $${STORE:-x}");
   expect((await build(chart(intended, "{}", variables))).err).toEqual([]);
   expect(await renderFor("plain")).toMatchObject([{ data: { a: "$${1}:9100", b: "${STORE} ${STORE:-x}" } }]);
+});
+
+test("`$${` in the description of a CRD gives no warning", async () => {
+  const described = DEFINITION.replace("{ type: object }", '{ type: object, description: "Write $$${...}." }');
+  expect(await build(chart(described, "{}"))).toMatchObject({ code: 0, err: [] });
+});
+
+test("an image in the arguments gives a warning in your own manifest, but not in a chart", async () => {
+  const operator = deployment("till").replace(/image: "[^"]+"/, '$&, args: ["--worker-image=shop/worker:1"]');
+  expect((await build(chart(operator, "{}"))).err).toEqual([]);
+  const { err } = await build({ "bundle.yaml": bundleYaml("manifests: ., namespace: shop"), "till.yaml": operator });
+  expect(err).toEqual([expect.stringMatching(/^warning: .*shop\/worker:1 is not pinned/)]);
 });
 
 describe("a dependency under two aliases", () => {

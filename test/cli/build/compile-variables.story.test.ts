@@ -122,6 +122,35 @@ test.each([
   expect(rendered([`$${text}`])).toMatchObject({ now: [text], warnings: [], harms: [] });
 });
 
+const STORE = { STORE: { default: "s-1" } };
+
+test.each([
+  'STORES="a b"\nping ${STORES}',
+  "for store in a b; do ping ${store}; done",
+  "read -r STROE && ping ${STROE}",
+  "#!/bin/sh\nping ${STORES} ${STORE_2}",
+  "for each in ${STORES}; do\n  ping $each\ndone",
+  { "ping.sh": "ping ${STORES}" },
+  { SCORE: "1", script: "echo ${SCORE}" },
+])("a script may have its own variable with a similar name: %j", (data) => {
+  expect(rendered(data, STORE)).toMatchObject({ now: data, harms: [] });
+});
+
+test.each([
+  "https://${STORES}.example.com",
+  "#!/bin/sh\nping ${STROE}",
+  "STROE=${STROE}",
+  { STROE: "${STROE}" },
+  "STORE=a; echo ${STORE:-b}",
+])("a slip is still refused: %j", (data) => {
+  expect(rendered(data, STORE).harms).toMatchObject([{ kind: "unreplaced-variable" }]);
+});
+
+test("an accepted text hides no later slip in the same value", () => {
+  const { harms } = rendered("${region} ${REGOIN}");
+  expect(harms.map(({ details }) => details)).toEqual(["${region}", "${REGOIN}"]);
+});
+
 test.each(["${HOME}", "${1}", "${PORTAL_URL}", "${HOST}", "${SOURCE:-/data}", "${}"])("%s gives no warning", (text) => {
   expect(rendered([text])).toMatchObject({ now: [text], warnings: [], harms: [] });
 });

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { dropClusterNamespaces, setDefaultNamespace } from "../../../cli/build/content/default-namespace.ts";
 import type { ObjectFile } from "../../../cli/build/content/manifests.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { ADA, releaseFleet } from "../release/release-fleet.ts";
 
 const fileOf = (object: KubeObject): ObjectFile => ({
   path: "a.json",
@@ -66,4 +67,13 @@ test.each([
   const bundle = [definition("Fleet", "Cluster"), objectOf(apiVersion, kind, { namespace: "shop" })];
   const file = dropClusterNamespaces(bundle.map(fileOf), ["Listed.example.com"]).at(-1);
   expect(JSON.parse(Buffer.from(file?.bytes ?? []).toString()).metadata).toEqual({ name: "a", namespace });
+});
+
+test("a first bundle with only a Gateway and a GatewayClass gives the Gateway its namespace", async () => {
+  const fleet = await releaseFleet();
+  for (const kind of ["Gateway", "GatewayClass"])
+    await fleet.write(`bundles/web/${kind}.json`, JSON.stringify(objectOf("gateway.networking.k8s.io/v1", kind)));
+  await fleet.ok("release", "web", "--delegate", ...ADA);
+  const published = fleet.newest("web").files.map(({ path }) => fleet.pushed("bundles/web", `files/${path}`));
+  expect(published.map((text) => JSON.parse(text).metadata.namespace)).toEqual(["web", undefined]);
 });

@@ -88,6 +88,6 @@ test("a submodule and a pointer that the objects do not need stop no build", asy
   await addSubmodule("bundles/pos/src");
   expect(await build({ "manifests/screen.png": POINTER })).toMatchObject({
     code: 0,
-    err: [expect.stringMatching(/^warning: bundles\/pos\/manifests\/screen.png: .*Git LFS/)],
+    err: [],
   });
 });

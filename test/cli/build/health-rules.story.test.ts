@@ -1,5 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { kindsWithoutRule } from "../../../cli/build/checks/health-rules.ts";
+import { readManifests } from "../../../cli/build/content/manifests.ts";
 import { BUNDLE_YAML, type FleetFixture, fleetFixture } from "../fleet-fixture.ts";
 
 let fleet: FleetFixture;
@@ -75,4 +77,22 @@ test("a custom kind without a rule gives a warning", async () => {
   expect(err).toEqual([
     "warning: bundles/pos/bundle.yaml:6 /health: no health rule for Till.example.com: only common conditions such as Ready are checked; add a rule under health.rules",
   ]);
+});
+
+test.each([
+  ["{ spec: { type: object } }", 0],
+  ["{ status: { properties: { conditions: { type: array } } } }", 0],
+  ["{ status: { properties: { phase: { type: string } } } }", 1],
+])("a kind whose CRD has the fields %s gives %i warnings", (fields, count) => {
+  const text = `apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: tills.example.com }
+spec:
+  group: example.com
+  names: { kind: Till }
+  versions: [{ name: v1, schema: { openAPIV3Schema: { properties: ${fields} } } }]
+---
+${CUSTOM.split("---")[0]}`;
+  const { files } = readManifests([{ path: "till.yaml", text }]);
+  expect(kindsWithoutRule({ holdFor: "1m", deadline: "5m" }, files, String)).toHaveLength(count);
 });

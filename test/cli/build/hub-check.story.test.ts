@@ -3,7 +3,7 @@ import { mayCutLink } from "../../../cli/build/hub-check.ts";
 import { openRepository } from "../../../cli/git/repository.ts";
 import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
-import { ADA, ONE_SIGNER, releaseFleet } from "../release/release-fleet.ts";
+import { ADA, harmsIn, ONE_SIGNER, releaseFleet } from "../release/release-fleet.ts";
 
 const LINK = [{ name: "link", hub: {} }];
 const DNS = "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: coredns-custom, namespace: kube-system }\n";
@@ -71,4 +71,16 @@ test("a version that cannot roll back is refused if it adds, changes or drops su
   await expect(release(TILL_YAML, noReturn)).rejects.toThrow(refusal);
   expect(fleet.newest().version).toBe("1.4.3");
   expect(await release(withDns.replace("replicas: 2", "replicas: 3"), noReturn)).toMatchObject({ version: "1.4.4" });
+});
+
+test("the acceptance of a new image for such an object covers later tags, but no other change", async () => {
+  const { release } = await fleetWithDns();
+  const noReturn = "phases: [{ name: till, objects: { kind: Deployment }, noReturn: true }]\n";
+  const withTag = (tag: string) => TILL_YAML.replace("namespace: shop", "namespace: kube-system").replace("1.4.2", tag);
+  await release(withTag("1"));
+  const [name] = harmsIn(await release(withTag("2"), noReturn).then(String, String));
+  const accepted = `${noReturn}accept: [${name}]\n`;
+  await release(withTag("2"), accepted);
+  expect(await release(withTag("3"), accepted)).toMatchObject({ version: "1.4.4" });
+  await expect(release(withTag("4").replace("replicas: 2", "replicas: 0"), accepted)).rejects.toThrow("cut-link:");
 });

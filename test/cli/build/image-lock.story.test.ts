@@ -159,11 +159,11 @@ describe("bundle build with a lock", () => {
     ]);
   });
 
-  test("warns about an unused line, and refuses an invalid file", async () => {
+  test("ignores an unused line, and refuses an invalid file", async () => {
     await fleet.write("bundles/pos/manifests/till.yaml", TILL_YAML);
     await fleet.write(LOCK, `kind: BundleLock/v1\nimages:\n  busybox: ${digest("c1")}\n`);
     fleet.commit("old line");
-    expect((await build()).err).toEqual(["warning: bundles/pos/lock.yaml:3: no object uses busybox"]);
+    expect((await build()).err).toEqual([]);
     await fleet.write(LOCK, "kind: BundleLock/v1\nimages: { busybox: latest }\n");
     fleet.commit("no digest");
     expect((await build()).err[0]).toMatch(/^schema: .*\(bundles\/pos\/lock\.yaml:2 \/images\/busybox\)/);

@@ -111,3 +111,12 @@ describe("refuses", () => {
     expect(refusal(text)).toContain(words);
   });
 });
+
+it("the mode of a volume in octal gives no warning", () => {
+  const text =
+    "apiVersion: v1\nkind: Pod\nmetadata: { name: a }\nspec: { volumes: [{ secret: { defaultMode: 0400, items: [{ path: a, mode: 0440 }] } }] }\n";
+  expect(readManifests([{ path: "m.yaml", text }])).toMatchObject({
+    files: [{ object: { spec: { volumes: [{ secret: { defaultMode: 256 } }] } } }],
+    warnings: [],
+  });
+});

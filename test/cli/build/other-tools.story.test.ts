@@ -49,6 +49,18 @@ it("warns once for each mark, and not about marks that change nothing", () => {
   ]);
 });
 
+it.each<[string, Parameters<typeof checkMarksOfOtherTools>[1]]>([
+  ["argocd.argoproj.io/hook: PreSync", { phases: [{ name: "first", objects: { name: "a0" } }] }],
+  ["kustomize.toolkit.fluxcd.io/force: Enabled", { recreate: [{ kind: "ConfigMap" }] }],
+  [
+    "kustomize.toolkit.fluxcd.io/ssa: Merge",
+    { drift: { mode: "correct", ignore: [{ kind: "ConfigMap", paths: ["/data"] }] } },
+  ],
+])("no longer warns about %s once bundle.yaml follows the advice", (mark, settings) => {
+  const { files } = readManifests([{ path: "m.yaml", text: marked(mark) }]);
+  expect(checkMarksOfOtherTools(files, settings)).toEqual({ faults: [], warnings: [] });
+});
+
 it("a check of plain manifests names all such marks at once", async ({ onTestFinished }) => {
   const fleet = await fleetFixture();
   onTestFinished(() => fleet.remove());
@@ -56,5 +68,5 @@ it("a check of plain manifests names all such marks at once", async ({ onTestFin
   await fleet.write("bundles/pos/manifests/hooks.yaml", marked(...hooks));
   const { code, out, err } = await fleet.skerry("bundle", "check", "bundles/pos");
   expect(code).toBe(1);
-  for (const hook of hooks) expect([...out, ...err].join("\n")).toContain(hook);
+  for (const hook of hooks) expect([...out, ...err].join("\n")).toContain(hook.split(" ")[1]);
 });

@@ -71,7 +71,7 @@ test("a shared requirement is valid, and so is a cycle of other bundles", async 
   expect(await check({ pos: ["a"], a: ["b"], b: ["a"] })).toBe("valid");
 });
 
-test("versions that `atLeast` cannot compare give a warning", async () => {
+test("versions that `atLeast` cannot compare are refused, because sites would wait forever", async () => {
   const source = yaml("pos", "base", "net").replace("version: 1.4.2", "version: v1.4.2");
   await fleet.write("bundles/pos/bundle.yaml", source);
   await fleet.write("bundles/base/bundle.yaml", yaml("base").replace("version: 1.4.2", "version: 2026-11"));
@@ -79,11 +79,9 @@ test("versions that `atLeast` cannot compare give a warning", async () => {
   await fleet.write("bundles/pos/manifests/till.yaml", TILL_YAML);
   fleet.commit("versions");
   expect(await fleet.skerry("bundle", "build", "bundles/pos")).toMatchObject({
-    code: 0,
+    code: 1,
     err: [
-      expect.stringMatching(
-        /^warning: bundles\/pos\/bundle\.yaml:7 \/requires\/0: base has version 2026-11, which is not a semantic/,
-      ),
+      expect.stringMatching(/^policy: base has version 2026-11, .*bundle\.yaml:7 .*--accept unmet-requirement:base:/),
     ],
   });
   fleet.git("reset", "--quiet", "--hard", "HEAD^");

@@ -63,7 +63,7 @@ exec ${await findTool(["helm"])} "$@" --set minute=$(($(wc -l < ${tools}/runs) >
 
   test.each([2, 3, 9])("builds if a new minute begins with run %i of Helm", async (first) => {
     const { code, err } = await buildWithMinuteChange(first, "{{ .Values.password }}");
-    expect([code, err]).toEqual([0, [expect.stringContaining("the template uses the current time")]]);
+    expect([code, err]).toEqual([0, []]);
   });
 
   test("names the time if the same text has the variable", async () => {

@@ -202,9 +202,7 @@ describe("helm", () => {
       `${noNamespace.replace("name: a", `name: ${name}, annotations: { helm.sh/hook: "${on}" }`)}---\n# Source: till/templates/${name}.yaml\n`;
     await tools.put("helm", HELM);
     const tested = await build(content, files(hook("t", "test") + noNamespace));
-    expect(tested.err).toEqual([
-      "warning: bundles/pos/chart/templates/a.yaml v1 ConfigMap t: the Helm test is left out",
-    ]);
+    expect(tested.err).toEqual([]);
     expect(tested.manifest.files).toHaveLength(1);
     const { err } = await build(content, files(hook("mm", "pre-upgrade") + hook("nn", "post-install") + noNamespace));
     expect(err).toEqual([
@@ -222,11 +220,13 @@ describe("helm", () => {
       "{ helm: chart, namespace: shop, skipHooks: ['cleanup-*', 'ping-*', other] }",
       chart,
     );
-    expect(err).toEqual(["warning: bundles/pos/bundle.yaml:4 /content/skipHooks/2: the chart has no hook named other"]);
+    expect(err).toEqual([
+      "warning: bundles/pos/bundle.yaml:4 /content/skipHooks/2: the bundle has no hook named other, so correct or remove this name",
+    ]);
     expect(manifest.files.map(({ path }: { path: string }) => path)).toEqual(["00-configmap-a.json"]);
   });
 
-  test("objects that need certain APIs are named, unless apiVersions is set", async () => {
+  test("objects that need certain APIs are refused, unless apiVersions is set", async () => {
     const monitor = "apiVersion: monitoring.coreos.com/v1\nkind: ServiceMonitor\nmetadata: { name: a }\n";
     const chart = {
       ...files(noNamespace),
@@ -236,14 +236,14 @@ describe("helm", () => {
     };
     const more = `case "$*" in *"--api-versions monitoring.coreos.com/v1"*) /bin/cat "$3/more.yaml";; esac`;
     await tools.put("helm", `${HELM}\n${more}`);
-    const { err, manifest } = await build(content, chart);
-    expect(manifest.files).toHaveLength(1);
-    expect(err).toEqual([
-      expect.stringMatching(/\/content\/values: bundles\/pos\/values\.yaml has no values/),
-      expect.stringMatching(
-        /leaves out monitoring\.coreos\.com\/v1 ServiceMonitor a, .*content\.apiVersions.*: monitoring\.coreos\.com\/v1$/,
-      ),
-    ]);
+    expect(await build(content, chart)).toMatchObject({
+      code: 1,
+      err: [
+        expect.stringMatching(
+          /^policy: the chart leaves out the ServiceMonitor a, .*content\.apiVersions, such as monitoring\.coreos\.com\/v1,/,
+        ),
+      ],
+    });
     const buildWith = (apis: string) => build(`{ helm: chart, namespace: shop, apiVersions: [${apis}] }`, chart);
     expect(await buildWith("")).toMatchObject({ err: [], manifest: { files: [{}] } });
     expect(await buildWith("monitoring.coreos.com/v1")).toMatchObject({ err: [], manifest: { files: [{}, {}] } });
@@ -262,7 +262,7 @@ describe("helm", () => {
     expect((await build(content, files(noNamespace))).err[0]).toContain("content.kubeVersion");
   });
 
-  test("a chart with random output is refused; a template with the current time gives a warning", async () => {
+  test("a chart with random output is refused; a template may read the current time", async () => {
     await tools.put("helm", `${HELM}\n[ "$1" = version ] || echo "data: { password: \\"$$\\" }"`);
     const { err } = await build(content, files(noNamespace));
     expect(err).toEqual([
@@ -273,9 +273,7 @@ describe("helm", () => {
       ...files(noNamespace),
       "chart/templates/a.yaml": 'a: 1\n{{/* not now */}}\nb: {{ now | date "2006" }}\n',
     });
-    expect(warnings).toEqual([
-      expect.stringMatching(/^warning: bundles\/pos\/chart\/templates\/a\.yaml:3: the template uses the current time/),
-    ]);
+    expect(warnings).toEqual([]);
   });
 
   test("files that are not committed are named", async () => {

@@ -78,6 +78,19 @@ test("a site gets what `flux build` renders, and the variables stay variables", 
   );
 });
 
+test("a manifest with a Helm hook stays the ordinary object that it is with Flux", async () => {
+  const hook = (name: string, event: string) =>
+    object("ConfigMap", name, "", `namespace: shop, annotations: { helm.sh/hook: ${event} }`);
+  const { ada, follow, atSite } = await oldFleet({
+    "cluster/till.yaml": kustomization("till", "till"),
+    "till/all.yaml": hook("seed", "pre-install") + hook("probe", "test"),
+  });
+  await follow(await ada.ok(IMPORT));
+  const objects = JSON.stringify(await atSite("till"));
+  expect(objects).toContain('"name":"seed"');
+  expect(objects).toContain('"name":"probe"');
+});
+
 test("a site gets what Helm renders for a HelmRelease, and each folder becomes a bundle", async () => {
   const { ada, sh, write, follow, atSite, settings, laterSettings, fleet } = await oldFleet({});
   const server = await startChartServer(join(fleet.base, "charts"));

@@ -104,7 +104,7 @@ test("a build refuses a chart that is not locked, or whose archive was changed",
   ]);
   expect(await skerry("bundle", "check", "bundles/pos")).toMatchObject({
     code: 0,
-    err: [expect.stringContaining("lacks a chart")],
+    err: [],
   });
   await skerry("bundle", "lock", "bundles/pos");
   expect(await build()).toEqual([]);

@@ -38,24 +38,28 @@ test("in a repository without the rule, a release warns of other line endings, a
   await fleet.write(TILL, TILL_YAML.replace("replicas: 2", "replicas: 4").replaceAll("\n", "\r\n"));
   fleet.git("add", "--renormalize", "bundles/pos");
   fleet.commit("LF");
-  expect((await fleet.skerry(...RELEASE)).err).toEqual([`warning: ${TILL}: the line endings change from CRLF to LF`]);
+  expect((await fleet.skerry(...RELEASE)).err).toEqual([]);
   expect(fleet.pushed("main", TILL)).not.toContain("\r");
 });
 
-test("a file that Git ignores is named with its rule, unless the bundle itself ignores it", async () => {
+test("a manifest that Git ignores is refused with its rule, unless the bundle itself ignores it", async () => {
   const fleet = await releaseFleet();
-  await fleet.ok(...RELEASE);
-  await fleet.write("../ignore", ".DS_Store\n*secret*\n");
+  await fleet.write("../ignore", ".DS_Store\nlogs/\n*.dec.yaml\n.env\n");
   fleet.git("config", "core.excludesFile", join(fleet.base, "ignore"));
   await fleet.write("bundles/pos/.DS_Store", "");
-  await fleet.write("bundles/pos/manifests/secret-store.yaml", "");
-  const warning = `warning: Git ignores bundles/pos/manifests/secret-store.yaml because of ${fleet.base}/ignore:2,`;
+  await fleet.write("bundles/pos/.env", "A=b\n");
+  await fleet.write("bundles/pos/manifests/till.dec.yaml", TILL_YAML);
+  await fleet.write("bundles/pos/manifests/logs/today.json", "{}");
+  expect(await fleet.skerry("bundle", "check", "bundles/pos")).toMatchObject({ code: 0, err: [] });
+
+  await fleet.write("bundles/pos/manifests/logs/shipper.yaml", TILL_YAML.replaceAll("till", "shipper"));
+  const refusal = `Git ignores this file because of ${fleet.base}/ignore:2, .*--accept ignored-file:manifests/logs/shipper.yaml`;
+  const before = fleet.refs();
   for (const command of [RELEASE, ["bundle", "check", "bundles/pos"], ["bundle", "build", "bundles/pos"]])
-    expect(await fleet.skerry(...command)).toMatchObject({ code: 0, err: [expect.stringContaining(warning)] });
-  await fleet.write("bundles/pos/.gitignore", "secret-store.yaml\n");
-  expect((await fleet.skerry(...RELEASE)).err).toEqual([
-    expect.stringContaining(".gitignore has changes that need no new version"),
-  ]);
+    expect(await fleet.skerry(...command)).toMatchObject({ code: 1, err: [expect.stringMatching(refusal)] });
+  expect(fleet.refs()).toBe(before);
+  await fleet.write("bundles/pos/.gitignore", "logs/\n");
+  expect(await fleet.skerry(...RELEASE)).toMatchObject({ code: 0, err: [] });
 });
 
 describe("the case of names", () => {

@@ -47,8 +47,24 @@ test.for<[string, Record<string, string>, Record<string, string>]>([
       "Chart.yaml": CHART_YAML,
       "conf/a.txt": "b",
       "templates/map.yaml": configMap('a: {{ .Files.Get "conf/a.txt" }}'),
+      ".helmignore": ".env\n*.dec\n",
     },
-    {},
+    { ...LEFT_BEHIND, "secrets.yaml.dec": DECRYPTED, "templates/db.yaml.dec": DECRYPTED },
+  ],
+  [
+    "a chart that reads files by a pattern, for a checksum, and under a computed name",
+    {
+      "Chart.yaml": CHART_YAML,
+      "values.yaml": "size: small\n",
+      "menus/day.txt": "soup ".repeat(20),
+      "menus/night.txt": "tea",
+      "small.json": '{ "tills": 2 }',
+      "logo.txt": "a logo",
+      "templates/map.yaml": configMap(`tills: "{{ (.Files.Get (print .Values.size ".json") | fromJson).tills }}"
+  logo: {{ .Files.Get "logo.txt" | sha256sum }}
+{{ (.Files.Glob "menus/*.txt").AsConfig | indent 2 }}`),
+    },
+    { ...LEFT_BEHIND, "menus/day.txt.bak": "soup ".repeat(20), "menus/login": "made-up" },
   ],
 ])("the first release of %s pushes what the build reads, and names the rest", async ([, read, unread]) => {
   const fleet = await releaseFleet();

@@ -49,7 +49,7 @@ test("a tag is locked by the release, builds offline, and moves on with one comm
   const old = { "deploy/old.yaml/a.yaml": configMap("a: b", "old, namespace: shop") };
   const first = app.commit({ ...tills(1), ...old, "deploy/README.md": "a", "src/a.json": "{}" }, "v1.0.0");
   const second = app.commit({ ...tills(2), "deploy/old.yaml": "# This was a folder.\n" }, "v2.0.0");
-  expect((await fleet.skerry("bundle", "check", "bundles/pos")).err).toEqual(matching(/run `skerry bundle lock /));
+  expect(await fleet.skerry("bundle", "check", "bundles/pos")).toMatchObject({ code: 0, err: [] });
   const before = state();
   await release("--dry-run");
   expect(state()).toEqual(before);

@@ -18,7 +18,7 @@ test("a folder of manifests is checked and rendered without bundle.yaml, namespa
   const before = fleet.git("status", "--porcelain", "-uall", "--ignored");
   expect(await fleet.skerry("bundle", "check", "bundles/web")).toMatchObject({
     code: 0,
-    err: [expect.stringContaining(`lock.yaml lacks ${image}`)],
+    err: [],
   });
   expect(objectsIn(await fleet.ok("bundle", "render", "bundles/web"))[0]).toMatchObject({
     metadata: { namespace: "web" },

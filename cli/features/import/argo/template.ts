@@ -3,7 +3,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf } from "../../../../shared/errors.ts";
 import { type Json, type JsonObject, objectAt } from "../../../../shared/kubernetes/kube-object.ts";
-import { findHelm } from "../../../build/content/helm.ts";
+import { findHelm } from "../../../build/content/helm-run.ts";
 import { runTool } from "../../../build/content/run-tool.ts";
 import { formatPlace, type OldObject } from "../application.ts";
 import { finding } from "../findings.ts";

@@ -5,6 +5,7 @@ import type { AppError } from "../../../../shared/errors.ts";
 import { isSecret, type KubeObject } from "../../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../../shared/list-first.ts";
 import { ignoredMarks, overwrittenObjects } from "../../../build/checks/other-tools.ts";
+import { withoutHook } from "../../../build/content/helm-hooks.ts";
 import { withDetails } from "../../../error-details.ts";
 import { type Application, formatPlace } from "../application.ts";
 import { phasesOf, stageOf, waveOf, withoutWaves } from "../argo/sync-waves.ts";
@@ -72,8 +73,10 @@ export async function prepare(
   problems.push(...misplacedSecrets(old, moved));
   for (const chart of charts) await checkConditions(old, application, chart);
   const isArgo = application.tool === "Argo CD";
+  // Flux applies a manifest with a Helm hook like any other. Argo CD runs the hook, as a site does.
+  const withoutMarks = isArgo ? withoutWaves : withoutHook;
   const objects = moved.map((each) =>
-    isArgo && each.chart === undefined ? { ...each, object: withoutWaves(each.object) } : each,
+    each.chart === undefined ? { ...each, object: withoutMarks(each.object) } : each,
   );
   notes.push(...objects.filter(({ chart }) => !chart).flatMap(notesOnMarks));
   return {
@@ -223,7 +226,7 @@ function notesOnClusters(
 }
 
 function notesOnMarks(each: Installed): AppError[] {
-  const files = [asFile(each.object)];
+  const files = [asFile(withoutHook(each.object))];
   const ignored = ignoredMarks(files).map(({ message, fix }) =>
     gap("the effect of annotations", each, `the annotation ${message}`, fix),
   );

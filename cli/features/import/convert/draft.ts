@@ -7,7 +7,7 @@ import type { LabelSelector, Labels } from "../../../../shared/contract/document
 import { jsonPointer } from "../../../../shared/contract/documents/validate.ts";
 import { isSecret, type Json, type KubeObject, objectAt, refOf } from "../../../../shared/kubernetes/kube-object.ts";
 import type { Value } from "../../../../shared/render/variable-values.ts";
-import { KUBE_VERSION } from "../../../build/content/helm.ts";
+import { KUBE_VERSION } from "../../../build/content/helm-run.ts";
 import { formatLock, type LockedChart } from "../../../build/images/lock-file.ts";
 import { yamlText } from "../../../build/yaml-text.ts";
 import { dnsName, takeName, type Variable } from "../application.ts";

@@ -17,8 +17,8 @@ import {
   withChangedTemplates,
 } from "../../../build/content/chart-files.ts";
 import { type RepositoryChart, repositoryChart } from "../../../build/content/chart-source.ts";
-import { findHelm, KUBE_VERSION } from "../../../build/content/helm.ts";
 import { apiArguments, withListedApisOnly } from "../../../build/content/helm-capabilities.ts";
+import { findHelm, KUBE_VERSION } from "../../../build/content/helm-run.ts";
 import { mapActions, queriedApis } from "../../../build/content/helm-templates.ts";
 import { archivePath, digestOf, lockKeyOf } from "../../../build/content/locked-chart.ts";
 import { runTool } from "../../../build/content/run-tool.ts";
