@@ -9,7 +9,7 @@ import { type BundleFacts, deletedRollouts, type RunFacts } from "./facts/bundle
 import { preparesFirst } from "./facts/dry-run.ts";
 import { isVisited, siteState } from "./facts/evidence.ts";
 import { SiteCounts } from "./facts/site-counts.ts";
-import { isRollbackRun } from "./model/purpose.ts";
+import { hasSafeguard } from "./model/purpose.ts";
 import { isFinal, lastOpenedWave, type Run, rulesOf, servesOnlyLateSites, soakOf } from "./model/run.ts";
 import { FAILURES, pendingProgress, type SiteProgress } from "./model/site-progress.ts";
 import { whyBehind } from "./progress/behind.ts";
@@ -263,6 +263,6 @@ function* waitingSites({ run, blockers }: RunFacts, counts: SiteCounts): Generat
   const opened = lastOpenedWave(run);
   for (let wave = 0; wave < run.plan.waves.length; wave += 1) {
     if (wave <= opened) yield* counts.indexes(wave, ["pending", "ready"], ["out"]);
-    else if (isRollbackRun(run) || preparesFirst(run)) yield* counts.indexes(wave, ["pending"], ["out"]);
+    else if (!hasSafeguard(run, "waves") || preparesFirst(run)) yield* counts.indexes(wave, ["pending"], ["out"]);
   }
 }

@@ -1,14 +1,6 @@
 import { versionKey } from "../../fleet/commits.ts";
-import { isAboutRecords } from "../../rollout/model/purpose.ts";
-import {
-  hasPause,
-  isFinal,
-  isWayOut,
-  type Run,
-  servesOnlyLateSites,
-  withLateSites,
-  withPause,
-} from "../../rollout/model/run.ts";
+import { hasSafeguard } from "../../rollout/model/purpose.ts";
+import { hasPause, isFinal, type Run, servesOnlyLateSites, withLateSites, withPause } from "../../rollout/model/run.ts";
 import type { CrashEntry } from "./crash-entry.ts";
 
 export interface PausedRuns {
@@ -41,10 +33,9 @@ export function pauseRuns(entries: readonly CrashEntry[], all: readonly Run[]): 
   return { entries: marked, runs };
 }
 
-/** Crashes never stand in the way of a rollback or of an emergency. */
 function mayPause(run: Run): boolean {
   const { spec, stage, revert, lateSites } = run;
-  if (spec.crashes !== "pause" || isWayOut(run) || isAboutRecords(run)) return false;
+  if (spec.crashes !== "pause" || !hasSafeguard(run, "crashes")) return false;
   if (revert !== undefined || (isFinal(run) && !servesOnlyLateSites(run))) return false;
   return stage.kind === "completed" ? lateSites.pause === null : !hasPause(run, "crashes");
 }

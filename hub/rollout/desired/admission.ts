@@ -26,7 +26,7 @@ import {
 } from "../facts/evidence.ts";
 import { completionsOf, type History, stopsReaching } from "../facts/history.ts";
 import { passedRecord } from "../facts/passed-record.ts";
-import { isRollbackRun, keepsVersions } from "../model/purpose.ts";
+import { hasSafeguard, keepsVersions } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
 import {
   isFinal,
@@ -127,7 +127,7 @@ function applicantOf(owner: RunFacts, progress: SiteProgress, site: SiteState, f
   // A site that is still below the version of a rollback run has to upgrade, and so waits for its
   // wave.
   const skipsGates =
-    isRollbackRun(run) && compareRunning(site, run.target, facts) >= 0 && hasProved(run, site, history);
+    !hasSafeguard(run, "waves") && compareRunning(site, run.target, facts) >= 0 && hasProved(run, site, history);
   return { owner, site, facts, progress, own, request, retry, isAskedAgain, begun, isFirstInstall, skipsGates };
 }
 

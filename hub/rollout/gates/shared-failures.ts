@@ -1,8 +1,8 @@
 import { isSameVersion } from "../../fleet/commits.ts";
 import { precedingOf } from "../facts/blockers.ts";
 import { type BundleFacts, lastRunOf } from "../facts/bundle-facts.ts";
-import { isAboutRecords, isRollbackRun } from "../model/purpose.ts";
-import { isFinal, isStopped, isWayOut, type Run } from "../model/run.ts";
+import { hasSafeguard } from "../model/purpose.ts";
+import { isFinal, isStopped, type Run } from "../model/run.ts";
 import { awaitsRetry, UPDATING } from "../model/site-progress.ts";
 import { isPausedByFailures } from "../status/reasons.ts";
 
@@ -16,7 +16,7 @@ import { isPausedByFailures } from "../status/reasons.ts";
 export function withChangedRun(runs: readonly Run[], changed: Run): Run[] {
   const before = runs.find(({ id }) => id === changed.id) as Run;
   const hasJustFailed = isPausedByFailures(changed) && !isPausedByFailures(before);
-  const isShared = hasJustFailed && !isRollbackRun(changed) && !isAboutRecords(changed);
+  const isShared = hasJustFailed && hasSafeguard(changed, "sharedFailures");
   return runs.map((run) => {
     if (run === before) return isShared && changed.failedIn ? { ...changed, failedIn: [] } : changed;
     return isShared && mustPause(run, changed) ? { ...run, failedIn: [...(run.failedIn ?? []), changed.rollout] } : run;
@@ -25,7 +25,7 @@ export function withChangedRun(runs: readonly Run[], changed: Run): Run[] {
 
 function mustPause(run: Run, { target, rollout }: Run): boolean {
   const hasEnded = isFinal(run) || isStopped(run) || run.stage.kind === "completed";
-  if (hasEnded || !isSameVersion(run.target, target) || isWayOut(run) || isAboutRecords(run)) return false;
+  if (hasEnded || !isSameVersion(run.target, target) || !hasSafeguard(run, "failuresElsewhere")) return false;
   const waitsAnyway = run.stage.kind === "planned" && precedingOf(run).includes(rollout);
   return !waitsAnyway && !isPausedByFailures(run) && run.failedIn?.includes(rollout) !== true;
 }

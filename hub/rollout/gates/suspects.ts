@@ -1,11 +1,12 @@
 /** Compares each kind of trouble in each wave that has opened. */
+
 import { ownValue } from "../../../shared/own-value.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import { endOfMinute } from "../../fleet/downtime.ts";
 import { bundleOfKind } from "../../fleet/trouble-record.ts";
 import { itemOf } from "../facts/evidence.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
-import { isWayOut } from "../model/run.ts";
+import { hasSafeguard } from "../model/purpose.ts";
 import { baselineOf } from "./baseline.ts";
 import {
   type Evidence,
@@ -64,7 +65,7 @@ export function suspectsOf(input: GateInput): readonly Suspect[] {
   const last = fleet.size < LARGE_FLEET ? undefined : MEMORIES.get(counts);
   if (last?.minute === minute) return last.suspects;
   const usual = new Map([...(last?.usual ?? [])].filter(([, each]) => Math.abs(minute - each.minute) < USUAL_FOR_MS));
-  const suspects = (isWayOut(run) ? [] : comparedWaves(input)).flatMap(({ wave, isInherited }) => {
+  const suspects = (hasSafeguard(run, "comparison") ? comparedWaves(input) : []).flatMap(({ wave, isInherited }) => {
     const exposed = exposedSites(wave, isInherited, input);
     return troubledSites(exposed, input).flatMap(({ kind, unit, troubled }) => {
       const [key, lasting] = [`${wave} ${isInherited} ${unit} ${kind}`, troubled.filter(({ lasts }) => lasts).length];

@@ -1,7 +1,8 @@
 import { keyOfLoss, type Loss } from "../../../shared/contract/messages/losses.ts";
 import type { ReportItem } from "../../../shared/contract/messages/report.ts";
+import { hasSafeguard } from "./purpose.ts";
 import type { Figures } from "./reason.ts";
-import { isWayOut, type Run } from "./run.ts";
+import { type Run } from "./run.ts";
 
 /** This key of a loss stands for a version without any Pods. */
 export const ALL_PODS = "all pods";
@@ -25,7 +26,7 @@ export function keyAtSite(key: string, site: string): string {
 
 /** Returns the losses of a site for which the run must pause. */
 export function unacceptedLosses(site: string, item: ReportItem | undefined, run: Run): Loss[] {
-  if (item?.losses === undefined || isWayOut(run)) return [];
+  if (item?.losses === undefined || !hasSafeguard(run, "losses")) return [];
   const isAccepted = (key: string) =>
     run.knownLosses?.includes(key) ||
     run.acceptedLosses?.includes(key) ||

@@ -1,4 +1,5 @@
 import type { FinishedJob } from "../../../shared/contract/api/run-status.ts";
+import type { Rollout } from "../../../shared/contract/documents/rollout.ts";
 import type { Plan } from "../../../shared/waves/plan.ts";
 
 /** Says what a run is for. */
@@ -50,27 +51,71 @@ interface HasPurpose {
 }
 
 /**
- * This table says which safeguards apply to which purpose. A rollback run is how people get away
- * from a broken version, so little may hold it up. A run of site records gives no site another
- * version.
+ * A run has one purpose. Beside it, a run may be an `emergency`, or be `aboutRecords`, which also
+ * holds for a release that only repeats its version with newer site records.
+ */
+type Safeguard = Record<Purpose["kind"], boolean> & Partial<Record<"emergency" | "aboutRecords", false>>;
+
+/**
+ * This table says which safeguards apply to which run. Rollback runs and emergencies are how people
+ * get away from a broken version, so little may hold them up. A run of site records gives no site
+ * another version, and its trouble says nothing against one.
  */
 const SAFEGUARDS = {
+  // These safeguards decide whether a run may give its version to sites.
+
   /** The run pauses while its file is invalid or deleted. */
   validFile: { release: true, return: true, records: false },
   /** The run gives no site a version that somebody has reverted or aborted. */
   stops: { release: true, return: true, records: false },
+  /** The run pauses if its version still has a change of a stopped one. */
+  stoppedChanges: { release: true, return: false, records: true, emergency: false },
   /** The run waits for the rollouts in `after`. */
   after: { release: true, return: false, records: false },
   /** The run waits for the hub's mirror. In a rollback run, sites have the version on disk. */
   mirror: { release: true, return: false, records: false },
   /** With `prepare`, sites try the version before the first wave. */
   prepare: { release: true, return: false, records: false },
+  /** Each site waits for its wave. Otherwise, sites that have proved the version skip the waves. */
+  waves: { release: true, return: false, records: true },
+  /** If `skerry apply` has started the run, a person's pause of the last version holds it too. */
+  earlierPauses: { release: true, return: false, records: true, emergency: false },
+  /** The run takes over what spoke against its version in the runs that it replaces. */
+  earlierDoubts: { release: true, return: false, records: true, emergency: false },
+  /** The run pauses when its version fails in another rollout. */
+  failuresElsewhere: { release: true, return: false, records: false, emergency: false, aboutRecords: false },
+
+  // These safeguards decide whether a wave passes.
+
+  /** A site does not count while the bundle is suspended there. */
+  suspendedSites: { release: true, return: false, records: true },
+  /** A site does not count while its workload is stopped, or a check has no data. */
+  untestedSites: { release: true, return: false, records: false },
+  /** The downtime of the updated sites is compared with that of the others. */
+  comparison: { release: true, return: false, records: true, emergency: false },
+  /** The sites of a wave that has passed must keep reporting. */
+  signsOfLife: { release: true, return: false, records: true, emergency: false },
+  /** The run pauses when a site reports a loss that nobody has accepted. */
+  losses: { release: true, return: false, records: true, emergency: false },
+  /** The run pauses when its version crashes more than the one before it. */
+  crashes: { release: true, return: false, records: false, emergency: false, aboutRecords: false },
+
+  // These safeguards decide what follows from failures.
+
   /** Failures revert the run if its file asks for that. Otherwise they only pause it. */
   automaticRevert: { release: true, return: false, records: true },
-} as const satisfies Record<string, Record<Purpose["kind"], boolean>>;
+  /** Failures in the run also pause the other rollouts of its version. */
+  sharedFailures: { release: true, return: false, records: false, aboutRecords: false },
+} as const satisfies Record<string, Safeguard>;
 
-export function hasSafeguard({ purpose }: HasPurpose, safeguard: keyof typeof SAFEGUARDS): boolean {
-  return SAFEGUARDS[safeguard][purpose.kind];
+export function hasSafeguard(
+  run: HasPurpose & { spec: Pick<Rollout, "lane"> },
+  name: keyof typeof SAFEGUARDS,
+): boolean {
+  const safeguard: Safeguard = SAFEGUARDS[name];
+  if (safeguard.emergency === false && run.spec.lane === "emergency") return false;
+  if (safeguard.aboutRecords === false && isAboutRecords(run)) return false;
+  return safeguard[run.purpose.kind];
 }
 
 export function isRollbackRun({ purpose }: HasPurpose): boolean {

@@ -347,11 +347,6 @@ export function withSuspicion(run: Run, suspicion: Run["suspicion"]): Run {
   return suspicion === undefined ? rest : { ...rest, suspicion };
 }
 
-/** Returns and emergency runs are how people get away from a broken version. */
-export function isWayOut(run: Pick<Run, "purpose" | "spec">): boolean {
-  return isRollbackRun(run) || run.spec.lane === "emergency";
-}
-
 export function withPause(run: Run, pause: Pause): Run {
   return { ...run, pauses: [...run.pauses, pause] };
 }

@@ -17,7 +17,7 @@ import {
   type SiteState,
 } from "../facts/evidence.ts";
 import { offlineWithoutAnswerAt } from "../facts/offline.ts";
-import { isRollbackRun } from "../model/purpose.ts";
+import { hasSafeguard } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
 import { isUnderWay, openWave, type Run } from "../model/run.ts";
 import { type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
@@ -98,13 +98,13 @@ function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteStat
   if (verdict.outcome === "succeeded" && !needsProof(context.run)) return verdict;
   const hold = isSuspended(site) ? waitForHold(site) : null;
   if (hold !== null) return assignedAndWaiting(hold);
-  const why = verdict.outcome === "succeeded" && context.run.purpose.kind === "release" ? whyUntested(item) : null;
+  const why = verdict.outcome === "succeeded" && hasSafeguard(context.run, "untestedSites") ? whyUntested(item) : null;
   return why === null ? verdict : assignedAndWaiting({ reason: "untested", why });
 }
 
 /** In a rollback, and once the waves have passed, a healthy site is simply up to date. */
 function needsProof(run: Run): boolean {
-  return !isRollbackRun(run) && run.revert === undefined && run.stage.kind !== "completed";
+  return hasSafeguard(run, "suspendedSites") && run.revert === undefined && run.stage.kind !== "completed";
 }
 
 /**

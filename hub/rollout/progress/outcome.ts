@@ -13,7 +13,7 @@ import { hasAcknowledged, type SiteState } from "../facts/evidence.ts";
 import { stopsReaching } from "../facts/history.ts";
 import { offlineWithoutAnswerAt } from "../facts/offline.ts";
 import { guardsOwnValues } from "../model/own-values.ts";
-import { isRollbackRun } from "../model/purpose.ts";
+import { hasSafeguard } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
 import { isStopped, lastOpenedWave } from "../model/run.ts";
 import { exposureOf, PENDING, pendingProgress, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
@@ -190,8 +190,7 @@ function whileWaiting(situation: Situation): SiteVerdict {
     return ready.outcome === "ready" && waiting !== PENDING ? waiting : ready;
   }
   const isWaveClosed = isPlanned || (before.wave > lastOpenedWave(run) && !preparesFirst(run));
-  // In a rollback run, sites may skip the waves.
-  return isWaveClosed && !isRollbackRun(run) ? PENDING : waiting;
+  return isWaveClosed && hasSafeguard(run, "waves") ? PENDING : waiting;
 }
 
 /** A site that does not answer when it gets a step is offline in the run that it climbs to, too. */

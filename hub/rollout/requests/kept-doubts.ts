@@ -2,7 +2,8 @@ import { shortenDigest } from "../../../shared/contract/documents/schema-types.t
 import { isSameVersion } from "../../fleet/commits.ts";
 import { waitsForOtherRollout } from "../facts/blockers.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
-import { isStopped, isWayOut, type Run, troubleCountsFrom } from "../model/run.ts";
+import { hasSafeguard } from "../model/purpose.ts";
+import { isStopped, type Run, troubleCountsFrom } from "../model/run.ts";
 import { exposureOf, type SiteProgress } from "../model/site-progress.ts";
 
 const KEPT_BY_EDIT = ["updatedAt", "exposedAt", "silentSince", "isBroken", "unhealthyBefore"] as const;
@@ -12,7 +13,7 @@ const KEPT_BY_EDIT = ["updatedAt", "exposedAt", "silentSince", "isBroken", "unhe
  * unrelated merge lets a bad change pass. `earlier` are the runs whose place it takes.
  */
 export function withDoubts(run: Run, earlier: readonly Run[], facts: BundleFacts): Run {
-  if (isWayOut(run)) return run;
+  if (!hasSafeguard(run, "earlierDoubts")) return run;
   // A revert accepts the downtime so far.
   const unfinished = earlier.filter(({ stage, revert }) => stage.kind !== "completed" && revert === undefined);
   const same = unfinished.filter((each) => isSameVersion(each.target, run.target) && !isStopped(each));

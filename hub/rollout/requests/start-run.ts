@@ -12,6 +12,7 @@ import { completionsOf, type History, stopsReaching } from "../facts/history.ts"
 import { withInherited } from "../facts/lineage.ts";
 import { initialProgress } from "../model/progress-map.ts";
 import {
+  hasSafeguard,
   isRollbackRun,
   keepsVersions,
   type Purpose,
@@ -24,7 +25,6 @@ import {
 import {
   isFinal,
   isUnrevertedRollbackRun,
-  isWayOut,
   isWhollyReverted,
   type Order,
   type Run,
@@ -95,8 +95,12 @@ export function startRun(
     ? keptPauses({ ...(lastRunOf(facts, rollout) as Run), target: edited.target }, { ...order, purpose })
     : [];
   const sites = initialProgress(plan, now);
-  // A way out must not wait, and a person who asks for a stopped version again knows what it has.
-  const isExempt = isRevert || isWayOut({ purpose, spec: order.spec }) || lifts.length > 0 || repeats !== undefined;
+  // A revert must not wait, and a person who asks for a stopped version again knows what it has.
+  const isExempt =
+    isRevert ||
+    !hasSafeguard({ purpose, spec: order.spec }, "stoppedChanges") ||
+    lifts.length > 0 ||
+    repeats !== undefined;
   const checks = isExempt ? undefined : continued === undefined ? stopChecks : continued.stopChecks;
   const run: Run = {
     ...order,

@@ -12,8 +12,8 @@ import { type BundleFacts, deletedRollouts, newestOfFile } from "../facts/bundle
 import { completionsOf } from "../facts/history.ts";
 import { comesAfter, withInherited } from "../facts/lineage.ts";
 import type { ProgressMap } from "../model/progress-map.ts";
-import { isRollbackRun, repeatsFor, withRepeats } from "../model/purpose.ts";
-import { hasEnded, isStopped, isWayOut, type Pause, type Run } from "../model/run.ts";
+import { hasSafeguard, isRollbackRun, repeatsFor, withRepeats } from "../model/purpose.ts";
+import { hasEnded, isStopped, type Pause, type Run } from "../model/run.ts";
 
 type Successor = Pick<Run, "rollout" | "spec" | "target">;
 
@@ -123,7 +123,7 @@ export function keptPauses(
 ): Pause[] {
   if (revert !== undefined || abort !== undefined) return [];
   if (target.digest !== next.target.digest)
-    return next.isOfApply && !isWayOut(next) ? pauses.filter(({ kind }) => kind === "person") : [];
+    return next.isOfApply && hasSafeguard(next, "earlierPauses") ? pauses.filter(({ kind }) => kind === "person") : [];
   return pauses.filter(({ kind }) => kind !== "crashes" && (kind !== "gate" || target.values === next.target.values));
 }
 

@@ -7,7 +7,7 @@ import { entryOf, type Freeze, isInEffect } from "../../fleet/pause-entry.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
 import { hasAcknowledged, holdOfBundle, itemOf, siteState, valuesOfRunSince } from "../../rollout/facts/evidence.ts";
 import { reasonsAgainstEntry } from "../../rollout/gates/gate-list.ts";
-import { isRollbackRun, keepsVersions } from "../../rollout/model/purpose.ts";
+import { hasSafeguard, keepsVersions } from "../../rollout/model/purpose.ts";
 import { isFinal, lastOpenedWave, type Run, soakOf } from "../../rollout/model/run.ts";
 import { NEVER_COUNTED, type SiteProgress } from "../../rollout/model/site-progress.ts";
 import { missingApproval } from "../../rollout/requests/approvals.ts";
@@ -148,7 +148,7 @@ function courseSite(
   return {
     labels: member.labels,
     // Neither a rollback run nor the first installation of a stable version waits for a window.
-    mayStartAtOnce: mayHaveBegun || hasIt || isRollbackRun(run) || (isStable && item === undefined),
+    mayStartAtOnce: mayHaveBegun || hasIt || !hasSafeguard(run, "waves") || (isStable && item === undefined),
     mayBeAbsent:
       member.site.presence !== "online" ||
       holdOfBundle(member.site, bundle) !== null ||
