@@ -255,6 +255,7 @@ checks:
   - agents.ts
   - changed-values.ts
   - check-facts.ts
+  - check-folder.ts
   - check-version.ts
   - differences.ts
   - dropped-jobs.ts

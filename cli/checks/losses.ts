@@ -1,7 +1,7 @@
 import { keepMarkOf } from "../../shared/kubernetes/keep-marks.ts";
 import { identityOf, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { movesToOf } from "../../shared/kubernetes/moves-to.ts";
-import { forecastLosses, lostOffers, type ManifestLoss } from "../../shared/render/losses.ts";
+import { forecastLosses, lostOffers, type ManifestLoss, mountedClaims } from "../../shared/render/losses.ts";
 import type { Harm } from "../build/harms.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import type { Findings } from "./findings.ts";
@@ -43,6 +43,7 @@ export function findLosses(
         kind: "loss",
         subject: loss.object.split(" ").slice(-2).join("/"),
         details: [loss.kind, loss.what],
+        parts: loss.kind === "claim" ? pairs.flatMap(({ has }) => has.flatMap(mountedClaims)) : [],
         message: sentenceOf(loss),
         fix: "correct the manifests, unless something outside the bundles provides this",
       }),

@@ -6,13 +6,14 @@ import { delegationFor } from "../../../shared/contract/documents/root.ts";
 import { dnsLabel } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
-import { buildBundle } from "../../build/build-bundle.ts";
+import { type BuiltBundle, buildBundle } from "../../build/build-bundle.ts";
 import { bundleSource } from "../../build/bundle-source.ts";
-import { refuseHarms } from "../../build/harms.ts";
+import { combineErrors } from "../../build/error-list.ts";
 import { createBundle, lacksOnlyBundleYaml } from "../../build/new-bundle.ts";
 import { readStagedBundle, stageBundle } from "../../build/staged-bundle.ts";
 import { parseVersion } from "../../bundle-version.ts";
 import { openDraft, saveDraft } from "../../checkout/draft.ts";
+import { checkFolder } from "../../checks/check-folder.ts";
 import type { CliContext } from "../../context.ts";
 import type { MirrorOptions } from "../../features/images/version-images.ts";
 import { enforcePolicies } from "../../features/policies/enforce-policies.ts";
@@ -75,7 +76,7 @@ export function bundleCommand(context: CliContext): Command {
       await enforcePolicies(context, repository, built);
       // Anybody may build a published version again, to compare its digest.
       const { versions } = await history(built.manifest.name);
-      if (versions.every(({ digest }) => digest !== built.digest)) refuseHarms(built.harms, built.acceptance);
+      if (versions.every(({ digest }) => digest !== built.digest)) requireChecks(context, built);
       const file = await stageBundle(repository.folder, built, context.journal);
       const { manifest, digest } = built;
       context.print(`${manifest.name}@${manifest.version} ${manifest.epoch}.${manifest.seq} sha256:${digest}`, file);
@@ -89,7 +90,7 @@ export function bundleCommand(context: CliContext): Command {
       const history = historyReader(context, repository, chain);
       const { built } = await buildWorkTree(context, repository, path, newest.document, history);
       await enforcePolicies(context, repository, built, "work tree");
-      refuseHarms(built.harms, built.acceptance);
+      requireChecks(context, built);
       context.print(`${path}: no errors`);
     });
   command
@@ -166,4 +167,10 @@ function bundleWhereCommand(context: CliContext): Command {
 function withOnly(name: string, site: SiteRow): SiteRow {
   const findings = site.findings?.filter(({ bundle = name }) => bundle === name);
   return { ...site, bundles: site.bundles.filter(({ bundle }) => bundle === name), ...(findings && { findings }) };
+}
+
+function requireChecks(context: CliContext, built: BuiltBundle): void {
+  const { refusals, warnings } = checkFolder(built);
+  context.printNotes("warning", warnings);
+  if (refusals.length > 0) throw combineErrors(refusals);
 }

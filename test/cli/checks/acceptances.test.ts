@@ -53,6 +53,15 @@ it("an accepted selector does not excuse the next one while its version is unfin
   expect(refused(next("c"), { releasedAcceptances: names })).toEqual([`${names[0]}:2`]);
 });
 
+it("the accepted change to another claim does not excuse the change to a third one", () => {
+  const mounting = (number: number, claim: string) => pos(number, [workload("till", { claim })]);
+  const names = refused(update(mounting(1, "a"), mounting(2, "b")));
+  const next = (claim: string) =>
+    accepting(update(mounting(1, "a"), mounting(3, claim), { named: mounting(2, "b") }), ...names);
+  expect(refused(next("b"), { releasedAcceptances: names })).toEqual([]);
+  expect(refused(next("c"), { releasedAcceptances: names })).toEqual([`${names[0]}:2`]);
+});
+
 it("the acceptance of a harmless reverted change does not bring the bad one back", () => {
   const till = (tag: string, replicas: number) => [workload("till", { tag, spec: { replicas } })];
   const good = pos(1, till("1", 1));
