@@ -60,7 +60,7 @@ bundles:
     keys: [ada, bob]
     threshold: 2
     epoch: 1
-    namespaces: [kube-system]
+    namespaces: [kube-system, podinfo]
     kinds: [HelmChart.helm.cattle.io] # installs anything, so it takes two signatures
   - pattern: k3s-upgrade
     keys: [ada, bob]

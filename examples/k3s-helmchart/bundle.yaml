@@ -5,3 +5,7 @@ name: k3s-helmchart
 version: 1.0.0
 content: { manifests: manifests }
 scope: [{ sites: {} }]
+# A site cannot see the health of what k3s installs, so it asks the application.
+health:
+  checks:
+    - { name: podinfo, service: podinfo/podinfo, port: 9898, http: { path: /healthz } }
