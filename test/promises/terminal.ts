@@ -1,4 +1,4 @@
-import { fleetStatusCommand } from "../../cli/commands/fleet/status.ts";
+import { printFleetStatus } from "../../cli/commands/fleet/status.ts";
 import { runDetails, runLine } from "../../cli/commands/rollout/output.ts";
 import type { CliContext } from "../../cli/context.ts";
 import { HubClient } from "../../cli/hub-client.ts";
@@ -22,7 +22,6 @@ const output: Pick<CliContext, "now" | "print" | "printAsIs" | "printTable" | "p
   printTable: (rows) => lines.push(...formatTable(rows)),
   printDetails: (rows) => lines.push(...formatDetails(rows)),
 };
-const fleetStatus = fleetStatusCommand(output as CliContext);
 
 /** What the commands print. They get the hub's answers without HTTP. */
 export async function show(hub: Pick<HubPort, "read">): Promise<Shown> {
@@ -82,7 +81,7 @@ async function runFleetStatus(status: StatusView): Promise<void> {
     schema.parse(path.endsWith("/timeline") ? { now, since: now, until: now, entries: [] } : status);
   HubClient.prototype.joins = async () => ({ batches: [], requests: [] });
   try {
-    await fleetStatus.parseAsync([], { from: "user" });
+    await printFleetStatus(output as CliContext, new HubClient(output as CliContext, {}));
   } finally {
     Object.assign(HubClient.prototype, { get, joins });
   }

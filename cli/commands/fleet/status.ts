@@ -26,11 +26,15 @@ export function fleetStatusCommand(context: CliContext): Command {
         statusData({ ...fleet, findings: [...findings, ...(await ownFindings(hub, findings, fleet.now))] }),
       );
     }
-    const status = await readStatus(hub);
-    const own = await ownFindings(hub, status.findings, status.now);
-    const incidents = await incidentsIfAny(hub, { until: status.now });
-    for (const line of statusLines(status, own, context.terminal, incidents)) context.printAsIs(line);
+    await printFleetStatus(context, hub);
   });
+}
+
+export async function printFleetStatus(context: CliContext, hub: HubClient): Promise<void> {
+  const status = await readStatus(hub);
+  const own = await ownFindings(hub, status.findings, status.now);
+  const incidents = await incidentsIfAny(hub, { until: status.now });
+  for (const line of statusLines(status, own, context.terminal, incidents)) context.printAsIs(line);
 }
 
 /** Returns the findings that only a client can make. `findings` are those of the hub. */

@@ -194,7 +194,7 @@ test("a rollout with `after` waits until the other one has completed with the sa
   lab.repository.add("main", { "rollouts/pos.yaml": real.replace("1.0.0", "1.2.0") }, "ahead of staging");
   lab.publish(3);
   await lab.pass(60);
-  expect(lab.run("pos-2")).toMatchObject({ run: { phase: { kind: "planned" } }, status: { forSeconds: null } });
+  expect(lab.run("pos-2")).toMatchObject({ run: { phase: { kind: "planned" } }, heldBy: [{ forSeconds: null }] });
 });
 
 const SHOPS = "sites: { matchExpressions: [{ key: env, operator: DoesNotExist }] }";
