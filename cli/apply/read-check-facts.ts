@@ -8,7 +8,7 @@ import { siteAgents } from "../agents/site-agents.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
 import type { Draft } from "../checkout/draft.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
-import { lastReleased } from "../checks/acceptances.ts";
+import { versionsWithUsedNames } from "../checks/acceptances.ts";
 import { agentIn, needsAgents } from "../checks/agents.ts";
 import { type CheckFacts, type HubFacts, NO_FACTS, type SiteInputs } from "../checks/check-facts.ts";
 import { runningOthers } from "../checks/differences.ts";
@@ -96,10 +96,13 @@ async function readHubFacts(
 
 /** If the clone lacks the sources of that version, no name counts as used up. */
 async function readReleasedAcceptances(repository: Repository, version: VersionToCheck): Promise<readonly string[]> {
-  const released = lastReleased(version);
-  if (released === null || version.acceptance.names.length === 0 || !isNewToRollouts(version)) return [];
-  const { commit, path } = released.manifest.source;
-  return (await sourceAt({ folder: repository.folder, treeish: commit, path }))?.acceptance.names ?? [];
+  if (version.acceptance.names.length === 0 || !isNewToRollouts(version)) return [];
+  const names: string[] = [];
+  for (const { source } of versionsWithUsedNames(version)) {
+    const released = await sourceAt({ folder: repository.folder, treeish: source.commit, path: source.path });
+    names.push(...(released?.acceptance.names ?? []));
+  }
+  return names;
 }
 
 function mayHarmNeighbours(version: VersionToCheck): boolean {

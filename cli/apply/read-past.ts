@@ -113,10 +113,9 @@ async function mergesSince(
   { signing }: Reading,
   paths: readonly string[],
   since: string | undefined,
-  until: string = signing.checkout.repository.commit,
 ): Promise<{ commit: string; madeBy: number }[]> {
-  const { folder } = signing.checkout.repository;
-  const range = since === undefined ? until : `${since}..${until}`;
+  const { folder, commit: head } = signing.checkout.repository;
+  const range = since === undefined ? head : `${since}..${head}`;
   const search = ["rev-list", "--first-parent", "--timestamp", range, "--", ...paths];
   // A shallow clone may lack the commit `since`.
   const lines = (await remembered([folder, ...search], () => gitTextOrNull(folder, search))) ?? "";
@@ -139,13 +138,16 @@ async function readLane(
     const document = parseDocument(text, { schema: "failsafe" });
     return document.get("lane") !== spec.lane || document.get("laneVersion") !== spec.laneVersion;
   };
-  const edits = await editsAt(reading.signing.checkout.repository.folder, file, tip);
+  const { folder } = reading.signing.checkout.repository;
+  const edits = await editsAt(folder, file, tip);
   const before = edits.findIndex(hasOtherLane);
   const written = edits[before - 1];
   if (written === undefined || before > edits.findIndex(({ commit }) => commit === present.commit))
     return "before the version";
-  const merges = await mergesSince(reading, paths, present.commit, written.commit);
-  return merges.length > 0 ? "with new content" : "after the version";
+  // A change that was taken back is no new content, and the hub has then used the lane at once.
+  const differences = await gitText(folder, ["diff-tree", "-r", present.commit, written.commit, "--", ...paths]);
+  if (differences !== "") return "with new content";
+  return written === edits[0] ? "after the version" : "before another edit";
 }
 
 /** Adds the sites whose values have changed since each version that the file may return to. */

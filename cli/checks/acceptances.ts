@@ -4,6 +4,7 @@
  * been released with it. The same harm then gets the name with `:2`, then with `:3`, and so on.
  */
 
+import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import { type Acceptance, type Harm, nameOfHarm } from "../build/harms.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import type { VersionToCheck } from "./version-to-check.ts";
@@ -27,7 +28,7 @@ export interface OpenHarm extends Harm {
 
 /** Describes the last version that was released for the rollouts. */
 export interface Released {
-  /** Its sources had these names under `accept`. */
+  /** Its sources, or those of a later version that was stopped, had these names under `accept`. */
   accepted: readonly string[];
   /** Returns what it does to the sites that still lack it. */
   harms(): readonly Harm[];
@@ -56,6 +57,18 @@ export function unusedName(first: string, used: readonly string[]): string {
   let name = first;
   for (let round = 2; used.includes(name); round += 1) name = `${first}:${round}`;
   return name;
+}
+
+/**
+ * Returns the versions whose names under `accept` are used up. A rollback leaves the names of the
+ * stopped versions in bundle.yaml, although the version in the rollout file did not have them.
+ */
+export function versionsWithUsedNames(version: VersionToCheck): BundleManifest[] {
+  const { after, baseline } = version;
+  const released = lastReleased(version);
+  if (released === null) return [];
+  const stopped = [...baseline.stops.map((each) => each.stopped.manifest), ...baseline.earlierStops];
+  return [released.manifest, ...stopped.filter(({ seq }) => released.manifest.seq < seq && seq < after.manifest.seq)];
 }
 
 /** Returns the version before this one, or null if there is none. */

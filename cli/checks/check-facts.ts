@@ -18,7 +18,7 @@ export interface CheckFacts {
   ofTools: Findings;
   /** The build and the policies give the released version these warnings. */
   releasedWarnings: readonly string[];
-  /** The sources of the released version had these names under `accept`. */
+  /** The sources of `versionsWithUsedNames` had these names under `accept`. */
   releasedAcceptances: readonly string[];
   hub: HubFacts;
   images: ImageFacts;

@@ -105,8 +105,11 @@ export interface RolloutPast {
   mergedAt: number | null;
   /** The folder's content has not changed since the file got one of these versions. */
   uneditedSince: readonly string[];
-  /** Says when the file's `lane` was written, if it has one. */
-  lane?: "before the version" | "after the version" | "with new content" | undefined;
+  /**
+   * Says when the file's `lane` was written, if it has one. Each later edit of the file has started
+   * another run, so the hub's last run does not tell whether such a lane was used.
+   */
+  lane?: "before the version" | "before another edit" | "after the version" | "with new content" | undefined;
   /** Names the sites whose values have changed since the file named a version, by that version. */
   changedValues: ReadonlyMap<string, Record<"values" | "secrets", string[]>>;
   /** Is set if the file has its version from a folder that listed it, and that is deleted now. */

@@ -111,9 +111,14 @@ function changesOf(before: Part | undefined, after: Part | undefined, keys: read
   return deleted.length > 0 && parts.size > 0 ? deleted : [{ keys, label, becomes: { value } }];
 }
 
+/** A release compares the same few versions with each of up to ten stops. */
+const KNOWN_PARTS = new WeakMap<VersionContent, Parts>();
+
 function partsOf(version: VersionContent): Parts {
-  const objects = [...objectsByName(version, [])];
-  return new Map(objects.map(([name, object]) => [name.replace(CONTENT_HASH, ""), partOf(object, name, [])]));
+  return KNOWN_PARTS.getOrInsertComputed(version, () => {
+    const objects = [...objectsByName(version, [])];
+    return new Map(objects.map(([name, object]) => [name.replace(CONTENT_HASH, ""), partOf(object, name, [])]));
+  });
 }
 
 function partOf(content: Json, object: string, path: readonly PropertyKey[]): Part {

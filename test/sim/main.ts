@@ -25,6 +25,7 @@ export async function main(args: string[]): Promise<void> {
       situation: { type: "string" },
       worlds: { type: "string" },
       months: { type: "string" },
+      "drawn-months": { type: "string" },
       "merge-days": { type: "string", default: "5" },
       "bad-merges": { type: "string", default: "0" },
       twice: { type: "boolean", default: false },
@@ -37,8 +38,14 @@ export async function main(args: string[]): Promise<void> {
   }
   if (values.months !== undefined) {
     const { measureMonths } = await import("./merges/month.ts");
-    const isMet = measureMonths(values, (line) => process.stdout.write(`${line}\n`));
+    const isMet = await measureMonths(values, (line) => process.stdout.write(`${line}\n`));
     return closeWith({ passed: isMet ? 1 : 0, failed: isMet ? 0 : 1, skipped: 0 });
+  }
+  if (values["drawn-months"] !== undefined) {
+    const { searchMonths } = await import("./merges/search.ts");
+    const months = Number(values["drawn-months"]);
+    const failed = await searchMonths(Number(values.seed ?? 1), months, (line) => process.stdout.write(`${line}\n`));
+    return closeWith({ passed: months - failed, failed, skipped: 0 });
   }
   leaveOutSignatures();
   const within = Number(values.planted);

@@ -6,6 +6,7 @@
  *  npm run sim -- --releases N [--sites N] [--seed S]           counts the good releases that need a person
  *  npm run sim -- --bad-releases N [--sites N] [--seed S]       counts the sites that bad versions hurt
  *                 [--worlds FILE] [--situation NAME] [--file imported]
+ *  npm run sim -- --drawn-months N [--seed S]                   checks the promises of the planner in N months of merges
  *  npm run sim -- --planted N [--count N] [--plant BUG]         plants bugs, one at a time: each must be found within N seeds
  *
  * A failed story is printed with the relevant lines of its trace. `--count` plays at least that

@@ -34,16 +34,16 @@ export function stopsOf(state: FleetState, rollout: TrackedRollout): Stop[] {
 
 /** Returns the version that has completed last and was not stopped, if the hub has named one. */
 export function stableOf(state: FleetState, rollout: TrackedRollout): string | undefined {
-  const stopped = stopsOf(state, rollout).map(({ version }) => version);
-  return rolloutAtHub(state, rollout.name)?.course?.completed.findLast((version) => !stopped.includes(version));
+  const stopped = new Set(stopsOf(state, rollout).map(({ version }) => version));
+  return rolloutAtHub(state, rollout.name)?.course?.completed.findLast((version) => !stopped.has(version));
 }
 
 /** Lists the earlier versions of the rollout that nobody has stopped. */
 export function goodVersions(state: FleetState, rollout: TrackedRollout): string[] {
-  const stopped = stopsOf(state, rollout).map(({ version }) => version);
+  const stopped = new Set(stopsOf(state, rollout).map(({ version }) => version));
   const completed = rolloutAtHub(state, rollout.name)?.course?.completed ?? [];
   const named = returnableVersions(rollout).map(({ version }) => version);
-  return [...completed, ...named].filter((version) => !stopped.includes(version));
+  return [...completed, ...named].filter((version) => !stopped.has(version));
 }
 
 /** Maps each version that the sites of these rollouts run to those sites. */
@@ -85,14 +85,17 @@ export function baselineOf(state: FleetState, subject: Subject): Baseline {
   const running = runningVersions(state, bundle, rollouts);
   const stables = rollouts.map((rollout) => stableOf(state, rollout)).filter(isKnown);
   const [mostRun] = [...running].toSorted(([, a], [, b]) => b.length - a.length).map(([version]) => version);
-  const isNew = rollouts.every(({ atBase }) => atBase === null);
-  const stable = findContent(state, bundle, stables.at(-1) ?? (isNew ? mostRun : undefined)) ?? named;
   const stops = Map.groupBy(
     [...rollouts, ...neighbours].flatMap((rollout) => stopsOf(state, rollout)),
     ({ version }) => version,
   );
   const counted = [...stops].filter(([version]) => version !== askedFor && isKnown(version));
   const goodOf = (same: readonly Stop[]): string | undefined => same.map(({ good }) => good).find(isKnown);
+  // Without a stable version, the file's version stands for it, unless that was stopped.
+  const stopsOfNamed = stops.get(named?.manifest.version ?? "");
+  const isNew = rollouts.every(({ atBase }) => atBase === null);
+  const likely = isNew || stopsOfNamed !== undefined ? (mostRun ?? goodOf(stopsOfNamed ?? [])) : undefined;
+  const stable = findContent(state, bundle, stables.at(-1) ?? likely) ?? named;
   const listed = rollouts.flatMap((rollout) => rollout.waiting.map(({ manifest }) => manifest));
   const waiting = listed.filter((manifest) => manifest.seq < seq).map(({ version }) => version);
   const coming = rollouts.flatMap(({ atBase }) => atBase?.version ?? []).filter((version) => !stops.has(version));

@@ -40,6 +40,8 @@ export function moveOfFolder(
   const equal = equalVersions(build);
   const hasHadContent = ({ rollout }: MovedRollout): boolean =>
     (rollout.lacksSignatures && rollout.present.version === version) ||
+    // A file that has the content gets it again only because another one follows it by `after`.
+    (rollouts.length > 1 && isAtGoodVersion(state, rollout, equal)) ||
     goodVersions(state, rollout).some((each) => equal.includes(each));
   const subject = {
     after,
@@ -66,6 +68,12 @@ export function moveOfFolder(
     paths: [...draft.paths, ...rollouts.map(({ next }) => next.file)],
     toCheck: versionToCheck(state, subject, rollouts),
   };
+}
+
+function isAtGoodVersion(state: FleetState, rollout: TrackedRollout, versions: readonly string[]): boolean {
+  const { version, published } = rollout.present;
+  const isStopped = stopsOf(state, rollout).some((stop) => stop.version === version);
+  return published !== undefined && versions.includes(version) && !isStopped;
 }
 
 function intentOf(rollouts: readonly MovedRollout[], version: string): Intent {

@@ -97,13 +97,13 @@ export function rollbackBefore(
   if (present.published === undefined) return undefined;
   const running = contentOf(state, spec.bundle, present.version);
   const undone = [...changedFields(running, reverted)];
-  for (const candidate of nearTargets(state, rollout)) {
-    if (whySitesRefuse(state, rollout, candidate, runs) !== null) break;
-    const fields = changedFields(running, contentOf(state, spec.bundle, candidate.version));
-    if (undone.length > 0 && undone.every(([field, value]) => fields.get(field) === value))
-      return { version: candidate.version, alsoUndoes: "all other changes since that version" };
-  }
-  return undefined;
+  const target = nearTargets(state, rollout).find(({ version, published }) => {
+    if (published === undefined || undone.length === 0) return false;
+    const fields = changedFields(running, contentOf(state, spec.bundle, version));
+    return undone.every(([field, value]) => fields.get(field) === value);
+  });
+  if (target === undefined || whySitesRefuse(state, rollout, target, runs) !== null) return undefined;
+  return { version: target.version, alsoUndoes: "all other changes since that version" };
 }
 
 /** `schedule` says when the run of the new version reaches the sites. */

@@ -130,10 +130,10 @@ function goodBefore({ run: stopping, target }: Stop, history: History): Target |
   if (record === undefined || target.removes) return undefined;
   const proven = record.proven.findLast(({ id }) => comesAfter(stopping, id))?.target;
   if (proven !== undefined && compareVersions(proven, target) >= 0) return undefined;
-  const lower = [...record.versions.values()].filter(
-    (run) => compareVersions(run.target, target) < 0 && !isStoppedContent(run.target, history),
-  );
+  const earlier = [...record.versions.values()].filter((run) => compareVersions(run.target, target) < 0);
+  const lower = earlier.filter((run) => !isStoppedContent(run.target, history));
   const named = lower.filter((run) => comesAfter(run, stopping.id)).map((run) => run.target);
   const candidates = proven === undefined ? lower.map((run) => run.target) : [proven, ...named];
-  return candidates.toSorted(compareVersions).at(-1);
+  // If even the first version was stopped, the sites had nothing to go back to, and still run it.
+  return candidates.toSorted(compareVersions).at(-1) ?? earlier[0]?.target;
 }

@@ -10,8 +10,8 @@ test.each([
     2,
     { days: 7, file: { windows: [{ cron: "0 1 * * *", for: "7h", zone: "site" }] } },
   ],
-])("with a merge %s, each change reaches the shops", LONG, (_name, seed, habits) => {
-  const { delaysMs } = new Month(seed, 20, habits).play();
+])("with a merge %s, each change reaches the shops", LONG, async (_name, seed, habits) => {
+  const { delaysMs } = await new Month(seed, 20, habits).play();
   expect(delaysMs).toHaveLength(4 * habits.days);
   expect(Math.max(...delaysMs)).toBeLessThanOrEqual(GOAL);
 });

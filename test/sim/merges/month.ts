@@ -4,7 +4,8 @@ import { SITUATIONS, type Situation } from "../releases/situations.ts";
 import { DAY, type Episode, episodesOf, type Fault, HOUR, STEP, type World } from "../releases/world.ts";
 import { type Place, WorldFleet } from "../releases/world-fleet.ts";
 import { BUNDLES, drawFault, drawWorld } from "../releases/worlds.ts";
-import { type RolloutFile, Team, type Version } from "./team.ts";
+import type { Shape } from "./sources.ts";
+import { Team } from "./team.ts";
 
 const WEEK = 7 * DAY;
 const MEASURED = 4 * WEEK;
@@ -16,7 +17,7 @@ export interface Habits {
   days: number;
   /** This share of the merges is bad. The team merges a fix within 30 hours of the first harm. */
   bad?: number;
-  file?: RolloutFile["settings"];
+  file?: Shape[string];
 }
 
 export interface BadChange {
@@ -61,16 +62,16 @@ export class Month {
     this.#fleet.onCycle = (place) => this.#suffer(place);
   }
 
-  play(): MonthResult {
+  async play(): Promise<MonthResult> {
     const fleet = this.#fleet;
     fleet.watchUntil(0);
     let mergesAt = 0;
     // The team goes on merging while the last measured changes are under way.
     while (fleet.now < MEASURED + GOAL + DAY / 2) {
       if (fleet.now % DAY === 0) mergesAt = fleet.now + this.#random.integer(8 * 12, 18 * 12) * STEP;
-      if (fleet.now === mergesAt && Math.floor(fleet.now / DAY) % 7 < this.#habits.days) this.#merge();
-      this.#mergeFixes();
-      if (fleet.now % HOUR === 0) this.#job();
+      if (fleet.now === mergesAt && Math.floor(fleet.now / DAY) % 7 < this.#habits.days) await this.#merge();
+      await this.#mergeFixes();
+      if (fleet.now % HOUR === 0) await this.#job();
       fleet.tick();
       this.#observe();
     }
@@ -85,26 +86,27 @@ export class Month {
     };
   }
 
-  #merge(): void {
+  async #merge(): Promise<void> {
     const change = this.#team.merge();
     const { now } = this.#fleet;
     if (now < MEASURED && this.#random.chance(this.#habits.bad ?? 0)) {
       const fault = drawFault(this.#seed * 100 + change, this.#world);
       this.#harms.push({ change, fault, hurt: new Set(), hasReachedAll: false });
     } else this.#good.push({ change, mergedAt: now });
-    this.#job();
+    await this.#job();
   }
 
-  #mergeFixes(): void {
+  async #mergeFixes(): Promise<void> {
     for (const { fix } of this.#harms) {
       if (fix?.at !== this.#fleet.now) continue;
       fix.change = this.#team.merge();
-      this.#job();
+      await this.#job();
     }
   }
 
-  #job(): void {
-    const content = (this.#team.job()[0]?.version as Version | undefined)?.content ?? [];
+  async #job(): Promise<void> {
+    await this.#team.job();
+    const { content } = this.#team.presentOf("pos");
     for (const { fix } of this.#harms)
       if (fix?.change !== undefined && content.includes(fix.change)) fix.startedAt ??= this.#fleet.now;
   }
@@ -172,16 +174,17 @@ type Options = Partial<
 >;
 
 /** Prints each month with a late change, and the totals. Returns whether the goal is met. */
-export function measureMonths(options: Options, print: (line: string) => void): boolean {
+export async function measureMonths(options: Options, print: (line: string) => void): Promise<boolean> {
   const { file = {} }: Situation = SITUATIONS[options.situation === "windows" ? "windows" : "plain"];
   const habits = { days: Number(options["merge-days"]), bad: Number(options["bad-merges"]), file: { ...file } };
-  const results = Array.from({ length: Number(options.months) }, (_, index) => {
+  const results: MonthResult[] = [];
+  for (let index = 0; index < Number(options.months); index += 1) {
     const seed = Number(options.seed ?? 1) + index;
-    const result = new Month(seed, Number(options.sites ?? 100), habits).play();
+    const result = await new Month(seed, Number(options.sites ?? 100), habits).play();
     const days = result.delaysMs.map((delay) => (delay / DAY).toFixed(1));
     if (result.delaysMs.some((delay) => delay > GOAL)) print(`world ${seed}: the changes need ${days.join(" ")} days`);
-    return result;
-  });
+    results.push(result);
+  }
   const delays = results.flatMap(({ delaysMs }) => delaysMs).toSorted((a, b) => a - b);
   const late = delays.filter((delay) => delay > GOAL).length;
   const inDays = (share: number): string => (quantile(delays, share) / DAY).toFixed(1);

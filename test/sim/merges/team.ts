@@ -1,188 +1,117 @@
-/**
- * A team whose pipeline decides with the real `decidePromotions`, from the real hub's answers. Git
- * is only a model: the content of the folder is a list of numbered changes.
- */
+/** A team whose merges are numbered changes. Each change is a ConfigMap of its own. */
 
-import { historyOf } from "../../../hub/rollout/facts/history.ts";
-import { courseOf } from "../../../hub/rollout/facts/run-course.ts";
-import { oldestFirst } from "../../../hub/rollout/model/archived-run.ts";
-import type { RolloutChange } from "../../../hub/rollout/requests/apply-file.ts";
-import type { CourseView } from "../../../shared/contract/api/promotion.ts";
-import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
-import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import {
-  type Change,
-  decidePromotions,
-  type Promotion,
-  type PromotionInput,
-} from "../../../shared/promotion/decide.ts";
-import type { Target } from "../../../shared/waves/plan.ts";
-import { specOf, targetOf } from "../../hub/rollout/samples.ts";
+import { chooseMoves, startPlanning } from "../../../cli/plan/choose-moves.ts";
+import type { Promotion } from "../../../shared/promotion/decide.ts";
+import { parseWaitingFile, waitingPath } from "../../../shared/promotion/waiting-file.ts";
 import type { ModelFleet } from "../releases/model-fleet.ts";
+import { type Conditions, Pipeline, type Planned } from "./pipeline.ts";
+import {
+  editOfSettings,
+  FIRST_SETTINGS,
+  rolloutPath,
+  type Settings,
+  type Shape,
+  versionIn,
+  withLine,
+} from "./sources.ts";
+import { namesToAccept } from "./stage.ts";
 
-export interface Version extends Target {
+export interface Version {
+  version: string;
+  /** This is the place of the version on the bundle's branch. */
+  number: number;
   content: readonly number[];
-}
-
-export interface RolloutFile {
-  name: string;
-  settings: { after?: { rollout: string; soak?: string }[]; [key: string]: unknown };
-  /** These are the versions that the file has named, with the present one last. */
-  named: Version[];
-  waiting: Version[];
-  waited: readonly string[];
 }
 
 export class Team {
   /** Lists the changes that the folder has. */
   content: number[] = [];
-  readonly versions: Version[];
-  readonly files: RolloutFile[];
-  readonly #fleet: ModelFleet;
+  readonly rollouts: readonly string[];
+  readonly #pipeline: Pipeline;
+  readonly #versions = new Map<string | undefined, Version>();
+  #settings = FIRST_SETTINGS;
   #merges = 0;
-  #from: Version | undefined;
-  /** Says what was merged since the last job. */
-  #merged = new Set<"edit" | "revert">();
+  #lastJob: Planned | undefined;
 
   /** The fleet must have completed the first version of `pos` in these rollouts. */
-  constructor(fleet: ModelFleet, settings: Readonly<Record<string, RolloutFile["settings"]>>) {
-    this.#fleet = fleet;
-    const first = [...fleet.hub.state().published.values()].find(({ bundle }) => bundle === "pos");
-    const version = { ...(first as Target), content: [] };
-    this.versions = [version];
-    this.files = Object.entries(settings).map(([name, own]) => ({
-      name,
-      settings: { waves: "auto", ...own },
-      named: [version],
-      waiting: [],
-      waited: [],
-    }));
+  constructor(fleet: ModelFleet, shape: Shape) {
+    this.rollouts = Object.keys(shape);
+    this.#pipeline = new Pipeline(fleet, shape);
+    this.#noteVersions();
   }
 
   /** Returns the number of the change. With `migrates`, sites need the newest version first. */
   merge({ migrates = false } = {}): number {
     this.#merges += 1;
-    this.content.push(this.#merges);
-    if (migrates) this.#from = this.versions.at(-1);
-    this.#merged.add("edit");
-    return this.#merges;
+    const change = this.#merges;
+    const from = this.#pipeline.repository.versions[0]?.manifest.version;
+    this.content.push(change);
+    this.#change(`Change ${change}`, { [`note-${change}`]: `${change}`, ...(migrates && { job: `${change}`, from }) });
+    return change;
   }
 
   revert(change: number): void {
     this.content = this.content.filter((each) => each !== change);
-    this.#merged.add("revert");
+    this.#change(`Revert "Change ${change}"`, { [`note-${change}`]: undefined });
   }
 
   versionOf(name: string | undefined): Version | undefined {
-    return this.versions.find(({ version }) => version === name);
+    return this.#versions.get(name);
   }
 
-  /** A person writes the version into these files. */
-  write(files: readonly RolloutFile[], version: Version): void {
-    this.#commit(files.map((file) => this.#name(file, version, {})));
+  presentOf(rollout: string): Version {
+    return this.versionOf(versionIn(this.#pipeline.read(rolloutPath(rollout)))) as Version;
   }
 
-  /** Runs `skerry apply`. */
-  job({ hasHub = true } = {}): Promotion[] {
-    const inputs = this.files.map((file) => this.#inputOf(file, hasHub));
-    const forward = inputs.filter(({ wanted }) => wanted === undefined);
-    const fresh = forward.length === 0 ? undefined : this.#publish();
-    const decided = inputs.map((input): PromotionInput => {
-      const joins = fresh !== undefined && (input.change !== "none" || input.waiting.includes(input.wanted as Version));
-      return { ...input, wanted: (joins ? fresh : (input.wanted ?? fresh)) as Version };
-    });
-    const promotions = decidePromotions(decided, this.versions);
-    const changes = promotions.flatMap(({ version, waiting, waited }, index) => {
-      const file = this.files[index] as RolloutFile;
-      Object.assign(file, { waiting, waited });
-      if (version === file.named.at(-1)) return [];
-      const hasWaited = waited.includes(version.version);
-      return this.#name(file, version as Version, { isOfApply: true, ...(hasWaited && { hasWaited }) });
-    });
-    this.#merged.clear();
-    this.#commit(changes);
-    return promotions;
+  waitingFor(rollout: string): Version[] {
+    const { waiting = [] } = parseWaitingFile(this.#pipeline.read(waitingPath(rollout)) ?? "") ?? {};
+    return waiting.flatMap(({ version }) => this.versionOf(version) ?? []);
   }
 
-  course(name: string): CourseView | null {
-    const { hub } = this.#fleet;
-    const runs = oldestFirst([...hub.archive.values(), ...hub.runs.values()].filter(({ rollout }) => rollout === name));
-    const heldBy = hub.decision?.states.find(({ run }) => run.id === runs.at(-1)?.id)?.heldBy ?? [];
-    const file = hub.files.get(name);
-    const history = historyOf([...hub.archive.values(), ...hub.runs.values()]);
-    return file === undefined ? null : courseOf({ file, runs, heldBy, history, now: hub.now });
+  /** A person writes the version into the files of these rollouts. */
+  async write(rollouts: readonly string[], { version }: Version): Promise<void> {
+    const pipeline = this.#pipeline;
+    const files = rollouts
+      .map(rolloutPath)
+      .map((file) => [file, withLine(pipeline.read(file) ?? "", "version", version)] as const);
+    pipeline.merge([{ message: `Start ${version}`, files: new Map(files) }]);
+    await pipeline.link.poll();
   }
 
-  /** `wanted` is left out if the file needs a new version. */
-  #inputOf(file: RolloutFile, hasHub: boolean): Omit<PromotionInput, "wanted"> & { wanted: Version | undefined } {
-    const { name, named, waited, settings } = file;
-    const present = named.at(-1) as Version;
-    const waiting = file.waiting.filter((each) => numberOf(each) > numberOf(present));
-    const facts = {
-      name,
-      present,
-      waiting: file.waiting,
-      waited,
-      mayWait: settings["waves"] === "auto",
-      isNeeded: false,
-      wentBack: numberOf(named.at(-2) ?? present) > numberOf(present),
-      after: (settings.after ?? []).map(({ rollout }) => rollout),
-      course: hasHub ? this.course(name) : null,
-    };
-    const hasContent = ({ content }: Version): boolean => content.join() === this.content.join();
-    if (hasContent(present)) return { ...facts, wanted: present, change: "none" };
-    const same = waiting.findLast(hasContent);
-    if (same !== undefined) return { ...facts, wanted: same, change: same === waiting.at(-1) ? "none" : "withdrawal" };
-    const known = [...named, ...file.waiting, ...waited.flatMap((each) => this.versionOf(each) ?? [])];
-    const earlier = known.findLast((each) => hasContent(each) && numberOf(each) < numberOf(present));
-    if (earlier !== undefined && !this.#merged.has("edit") && !this.#wasReverted(earlier))
-      return { ...facts, wanted: earlier, change: "none" };
-    return { ...facts, wanted: undefined, change: this.#changeOf(present, waiting) };
+  /** Runs `skerry apply`. The team stands by its merges, so it accepts a change that was stopped. */
+  async job(conditions: Conditions = {}): Promise<void> {
+    const errorsOf = ({ notices }: Planned): string =>
+      notices.flatMap(({ kind, text }) => (kind === "error" ? text : [])).join("\n");
+    this.#lastJob = this.#pipeline.apply(conditions);
+    const stopped = namesToAccept(errorsOf(this.#lastJob)).filter((name) => name.startsWith("reverted:"));
+    if (stopped.length > 0) {
+      this.#change("Keep the changes", { accept: [this.#settings["accept"] ?? [], ...stopped].flat().join(" ") });
+      this.#lastJob = this.#pipeline.apply(conditions);
+    }
+    if (errorsOf(this.#lastJob) !== "") throw new Error(`a harmless change is refused: ${errorsOf(this.#lastJob)}`);
+    this.#noteVersions();
+    await this.#pipeline.link.poll();
   }
 
-  #wasReverted(version: Version): boolean {
-    const passes = (from: Version | undefined, to: Version): boolean =>
-      from !== undefined && numberOf(to) < numberOf(version) && numberOf(version) <= numberOf(from);
-    return this.files.some(({ named }) => named.some((each, index) => passes(named[index - 1], each)));
+  /** Returns what the last job has decided about the versions that wait. */
+  promotions(): Promotion[] {
+    const { state, request } = this.#lastJob as Planned;
+    return chooseMoves(startPlanning(state, request)).ofFolders.flatMap(({ promotions }) => promotions);
   }
 
-  #changeOf(present: Version, waiting: readonly Version[]): Change {
-    if (!this.#merged.has("revert")) return "edit";
-    const keepsAll = present.content.every((change) => this.content.includes(change));
-    return keepsAll && waiting.length > 0 && !this.#merged.has("edit") ? "withdrawal" : "fix";
+  #change(message: string, changes: Settings): void {
+    const before = this.#settings;
+    this.#settings = { ...before, ...changes };
+    const files = editOfSettings(before, this.#settings, this.rollouts, this.#pipeline);
+    this.#pipeline.merge([{ message, files }]);
   }
 
-  #publish(): Version {
-    const number = this.versions.length + 1;
-    const target: Target = { ...targetOf(number), floor: [1, 1], digest: sha256Hex(`pos ${number}`) };
-    if (this.#from !== undefined) target.from = this.#from.pair;
-    this.#fleet.hub.publish(target);
-    const version = { ...target, content: [...this.content] };
-    this.versions.push(version);
-    return version;
+  #noteVersions(): void {
+    for (const { manifest } of this.#pipeline.repository.versions) {
+      const { version, seq: number, files } = manifest;
+      if (this.#versions.has(version)) break;
+      const notes = files.flatMap(({ path }) => /-note-(\d+)\.json$/.exec(path)?.[1] ?? []);
+      this.#versions.set(version, { version, number, content: notes.map(Number).toSorted((a, b) => a - b) });
+    }
   }
-
-  #name(file: RolloutFile, next: Version, order: object): RolloutChange {
-    const { hub } = this.#fleet;
-    const { version, digest } = next;
-    const wentUp = numberOf(next) > numberOf(file.named.at(-1) as Version);
-    file.named.push(next);
-    const commit = sha256Hex(`${digest} ${hub.now}`);
-    return {
-      kind: "start",
-      seen: { name: file.name, commit, sha256: commit, version, refused: null },
-      target: hub.state().published.get(shortenDigest(digest)) as Target,
-      order: { ...order, spec: specOf({ ...file.settings, version }) },
-      wentUp,
-      where: (pointer) => pointer,
-    };
-  }
-
-  #commit(changes: readonly RolloutChange[]): void {
-    if (changes.length > 0) this.#fleet.hub.settle({ changes });
-  }
-}
-
-export function numberOf({ pair }: Pick<Target, "pair">): number {
-  return pair[1];
 }

@@ -1,5 +1,5 @@
 /**
- * Plays random merges, reverts and pauses against the real decisions of `apply` and of the hub. What
+ * Plays random merges, reverts and pauses against the real planner and the hub's decisions. What
  * each job may do follows from docs/reference/plan-rules.md, and from the runs themselves.
  */
 import { AppError } from "../../../shared/errors.ts";
@@ -7,7 +7,9 @@ import { needsPerson, type Promotion } from "../../../shared/promotion/decide.ts
 import { Random } from "../random.ts";
 import { ModelFleet } from "../releases/model-fleet.ts";
 import { MIN } from "../releases/world.ts";
-import { numberOf, type RolloutFile, Team, type Version } from "./team.ts";
+import type { Conditions } from "./pipeline.ts";
+import type { Shape } from "./sources.ts";
+import { Team } from "./team.ts";
 
 const TICK = 10 * MIN;
 const ACTIONS = 30;
@@ -16,7 +18,7 @@ const TICKS_TO_SETTLE = 1000;
 
 const PRODUCTION = { sites: { env: "prod" } };
 const STAGING = { sites: { env: "staging" } };
-const SHAPES: Record<string, Record<string, RolloutFile["settings"]>> = {
+const SHAPES: Record<string, Shape> = {
   alone: { pos: {} },
   "side by side": { staging: STAGING, pos: PRODUCTION },
   staged: { staging: STAGING, pos: { ...PRODUCTION, after: [{ rollout: "staging" }] } },
@@ -55,81 +57,88 @@ export class TrapSearch {
   }
 
   /** Throws with the story so far if a promise is broken. */
-  play(): void {
+  async play(): Promise<void> {
     for (let count = 0; count < ACTIONS; count += 1) {
-      this.#act();
+      await this.#act();
       this.#pass(this.#random.integer(0, 4));
     }
-    this.#settle();
+    await this.#settle();
   }
 
-  #act(): void {
+  async #act(): Promise<void> {
     const random = this.#random;
     const calm = ["merge", "merge", "merge", "merge", "job", "job", "job"];
     const trouble = ["bad merge", "revert", "revert", "revert", "revert", "verb", "verb", "write", "no hub"];
     const action = random.pick(this.#migrates ? calm : [...calm, ...calm, ...trouble]);
-    if (action === "merge" || action === "bad merge") this.#merge(action === "bad merge");
-    else if (action === "revert") this.#revert(this.#team.content.at(-random.pick([1, 1, 2, 3])) ?? 0);
+    if (action === "merge" || action === "bad merge") await this.#merge(action === "bad merge");
+    else if (action === "revert") await this.#revert(this.#team.content.at(-random.pick([1, 1, 2, 3])) ?? 0);
     else if (action === "verb") this.#command(random.pick(["pause", "pause", "resume", "resume", "revert", "abort"]));
-    else if (action === "write") this.#startNow();
-    else this.#job({ hasHub: action !== "no hub" });
+    else if (action === "write") await this.#startNow();
+    else await this.#job({ isHubSilent: action === "no hub" });
   }
 
-  #merge(isBad: boolean): void {
-    const troubled = this.#team.files.filter((file) => this.#hasTrouble(file));
-    const change = this.#team.merge({ migrates: this.#migrates && this.#random.chance(0.3) });
+  async #merge(isBad: boolean): Promise<void> {
+    const team = this.#team;
+    const troubled = team.rollouts.filter((name) => this.#hasTrouble(name));
+    const change = team.merge({ migrates: this.#migrates && this.#random.chance(0.3) });
     if (isBad) this.#bad.add(change);
     this.#log.push(`merge ${change}${isBad ? ", which is bad" : ""}`);
-    this.#apply();
-    for (const file of troubled) {
-      this.#require(presentOf(file).content.includes(change), `a fix waits in ${file.name}`);
+    await this.#apply();
+    for (const name of troubled) {
+      this.#require(team.presentOf(name).content.includes(change), `a fix waits in ${name}`);
       this.seen.add("fix");
     }
   }
 
-  #revert(change: number): void {
+  async #revert(change: number): Promise<void> {
     const team = this.#team;
     if (!team.content.includes(change)) return;
-    const before = team.files.map((file) => ({ file, present: presentOf(file), isKept: this.#isKept(file) }));
+    const before = team.rollouts.map((name) => ({ name, present: team.presentOf(name), isKept: this.#isKept(name) }));
     team.revert(change);
     this.#undone.add(change);
     this.#log.push(`revert ${change}`);
-    this.#apply();
-    for (const { file, present, isKept } of before) {
-      const now = presentOf(file);
-      this.#require(!now.content.includes(change), `${file.name} keeps a reverted change`);
-      if (numberOf(now) < numberOf(present)) this.seen.add("rollback");
+    await this.#apply();
+    for (const { name, present, isKept } of before) {
+      const now = team.presentOf(name);
+      this.#require(!now.content.includes(change), `${name} keeps a reverted change`);
+      if (now.number < present.number) this.seen.add("rollback");
       const onlyWaited = before.every((each) => !each.present.content.includes(change));
       if (!onlyWaited || !isKept) continue;
-      this.#require(now === present, `the revert of a waiting change has replaced the run of ${file.name}`);
+      this.#require(now === present, `the revert of a waiting change has replaced the run of ${name}`);
       this.seen.add("withdrawal");
     }
   }
 
-  #job(options: { hasHub: boolean }): Promotion[] {
-    const kept = this.#team.files.filter((file) => !options.hasHub || this.#hasTrouble(file) || this.#isKept(file));
-    const before = new Map(this.#team.files.map((file) => [file, presentOf(file)]));
-    this.#log.push(options.hasHub ? "job" : "job without the hub");
-    const promotions = this.#apply(options);
-    for (const file of kept) this.#require(presentOf(file) === before.get(file), `a job has moved ${file.name}`);
-    if (this.#team.files.some((file) => presentOf(file) !== before.get(file))) this.seen.add("promotion");
+  async #job(conditions: Conditions = {}): Promise<Promotion[]> {
+    const team = this.#team;
+    const { isHubSilent = false } = conditions;
+    const kept = team.rollouts.filter((name) => isHubSilent || this.#hasTrouble(name) || this.#isKept(name));
+    const before = new Map(team.rollouts.map((name) => [name, team.presentOf(name)]));
+    this.#log.push(isHubSilent ? "job without the hub" : "job");
+    const promotions = await this.#apply(conditions);
+    for (const name of kept) this.#require(team.presentOf(name) === before.get(name), `a job has moved ${name}`);
+    if (team.rollouts.some((name) => team.presentOf(name) !== before.get(name))) this.seen.add("promotion");
     return promotions;
   }
 
-  #apply(options?: { hasHub: boolean }): Promotion[] {
-    const promotions = this.#team.job(options);
-    for (const { name, version, waiting, wait } of promotions) {
-      const list = waiting.map((each) => each.version).join(" ");
-      this.#log.push(`  ${name}: ${version.version} ${wait === null ? "" : `[${list}] ${wait.kind}`}`);
+  async #apply(conditions?: Conditions): Promise<Promotion[]> {
+    const team = this.#team;
+    await team.job(conditions);
+    const promotions = team.promotions();
+    for (const name of team.rollouts) {
+      const { version, content } = team.presentOf(name);
+      const wait = promotions.find((each) => each.name === name)?.wait ?? null;
+      const waiting = team.waitingFor(name).map((each) => each.version);
+      this.#log.push(`  ${name}: ${version} ${wait === null ? "" : `[${waiting.join(" ")}] ${wait.kind}`}`);
       if (wait !== null) this.seen.add(`waits: ${wait.kind}`);
-      const isUndone = (version as Version).content.some((change) => this.#undone.has(change));
+      const isUndone = content.some((change) => this.#undone.has(change));
       this.#require(!isUndone, `${name} names a version with a reverted change`);
     }
     this.#fleet.exchange([]);
     return promotions;
   }
 
-  #command(verb: string, { name } = this.#random.pick(this.#team.files)): void {
+  #command(verb: string, name = this.#random.pick(this.#team.rollouts)): void {
     try {
       this.#fleet.hub.command(name, { verb: verb as "pause", who: "ada", reason: "a test" });
       this.#log.push(`${verb} ${name}`);
@@ -138,28 +147,29 @@ export class TrapSearch {
     }
   }
 
-  #startNow(): void {
-    const version = this.#team.files.at(-1)?.waiting.at(-1);
+  async #startNow(): Promise<void> {
+    const team = this.#team;
+    const version = team.waitingFor("pos").at(-1);
     if (version === undefined) return;
-    const files = this.#team.files.filter((file) => numberOf(presentOf(file)) < numberOf(version));
-    this.#team.write(files, version);
+    const behind = team.rollouts.filter((name) => team.presentOf(name).number < version.number);
+    await team.write(behind, version);
     this.#log.push(`a person writes ${version.version}`);
   }
 
   /** People act only on what calls them. Everything else must come by itself. */
-  #settle(): void {
+  async #settle(): Promise<void> {
     const team = this.#team;
-    for (const change of this.#bad) this.#revert(change);
+    for (const change of this.#bad) await this.#revert(change);
     let fixes = 0;
     for (let ticks = 0; ticks < TICKS_TO_SETTLE; ticks += 3) {
-      const promotions = this.#job({ hasHub: true });
+      const promotions = await this.#job();
       if (this.#isSettled()) return;
       const isCalled = promotions.some(({ wait }) => wait !== null && needsPerson(wait));
-      if (isCalled || team.files.some((file) => this.#hasTrouble(file))) {
+      if (isCalled || team.rollouts.some((name) => this.#hasTrouble(name))) {
         fixes += 1;
         this.#require(!this.#migrates && fixes <= 2, "people are called again and again");
-        this.#merge(false);
-        for (const file of team.files) this.#command("resume", file);
+        await this.#merge(false);
+        for (const name of team.rollouts) this.#command("resume", name);
       }
       this.#pass(3);
     }
@@ -172,15 +182,16 @@ export class TrapSearch {
     return sites.every((version) => team.versionOf(version)?.content.join() === team.content.join());
   }
 
-  #hasTrouble({ name }: RolloutFile): boolean {
+  #hasTrouble(name: string): boolean {
     const { kind } = this.#fleet.hub.run(name).phase;
     return kind === "paused" || kind === "reverting" || kind === "reverted" || kind === "aborted";
   }
 
   /** A run that has begun, and behind which a version waits, is left to finish. */
-  #isKept(file: RolloutFile): boolean {
-    const isWaiting = file.waiting.some((each) => numberOf(each) > numberOf(presentOf(file)));
-    return isWaiting && this.#fleet.hub.run(file.name).stage.kind === "rolling";
+  #isKept(name: string): boolean {
+    const team = this.#team;
+    const isWaiting = team.waitingFor(name).some(({ number }) => number > team.presentOf(name).number);
+    return isWaiting && this.#fleet.hub.run(name).stage.kind === "rolling";
   }
 
   #pass(ticks: number): void {
@@ -190,11 +201,7 @@ export class TrapSearch {
 
   #require(condition: boolean, problem: string): void {
     if (condition) return;
-    const runs = this.#team.files.map(({ name }) => `${name}: ${JSON.stringify(this.#fleet.hub.run(name).phase)}`);
+    const runs = this.#team.rollouts.map((name) => `${name}: ${JSON.stringify(this.#fleet.hub.run(name).phase)}`);
     throw new Error([problem, ...this.#log.slice(0, 250), ...runs].join("\n"));
   }
-}
-
-function presentOf({ named }: RolloutFile): Version {
-  return named.at(-1) as Version;
 }

@@ -3,13 +3,14 @@ import { formatTimestamp, shortenDigest } from "../../../shared/contract/documen
 import type { Assignment, AssignmentSet } from "../../../shared/contract/messages/assignment.ts";
 import type { Report, ReportedState, ReportItem } from "../../../shared/contract/messages/report.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import { hashValues } from "../../../shared/render/values-hash.ts";
 
 export interface Timing {
   holdForMs: number;
   deadlineMs: number;
 }
 
-type Version = Pick<Assignment, "bundle" | "version" | "digest" | "retry">;
+type Version = Pick<Assignment, "bundle" | "version" | "digest" | "values" | "retry">;
 
 interface Running {
   assignment: Version;
@@ -40,7 +41,7 @@ export class ModelSite {
   /** The site has run `others` for a long time, and no release concerns them. */
   constructor(others: readonly string[] = []) {
     for (const bundle of others) {
-      const assignment = { bundle, version: "1.0.0", digest: sha256Hex(bundle) };
+      const assignment = { bundle, version: "1.0.0", digest: sha256Hex(bundle), values: {} };
       this.bundles.set(bundle, { assignment, state: "committed", since: 0, healthySince: 0, committed: assignment });
     }
   }
@@ -74,10 +75,10 @@ export class ModelSite {
   }
 
   #start(assignment: Assignment, now: number): void {
-    const { bundle, mode, ended, digest, retry } = assignment;
+    const { bundle, mode, ended, retry } = assignment;
     const before = this.bundles.get(bundle);
-    const hasFailed = digest === before?.failed?.digest && (!retry || retry === before.failed.retry);
-    if (mode !== "run" || ended || digest === before?.assignment.digest || hasFailed) return;
+    const hasFailed = isSame(assignment, before?.failed) && (!retry || retry === before?.failed?.retry);
+    if (mode !== "run" || ended || isSame(assignment, before?.assignment) || hasFailed) return;
     const committed = before?.committed;
     this.bundles.set(bundle, { assignment, state: "verifying", since: now, healthySince: null, committed });
   }
@@ -105,7 +106,7 @@ export class ModelSite {
     this.#reportDueAt = now + reportIntervalMs(set?.items ?? []);
     const prepared = (set?.items ?? [])
       .filter(({ mode }) => mode === "prepare")
-      .map(({ bundle, digest, record }) => ({ bundle, digest: shortenDigest(digest), values: "", record }));
+      .map((item) => ({ bundle: item.bundle, ...revisionOf(item), record: item.record }));
     const items = Array.from(this.bundles.values(), (running) => ({
       ...(running.item ??= itemOf(running)),
       healthyFor: (now - (running.healthySince ?? now)) / 1000,
@@ -121,18 +122,26 @@ export class ModelSite {
   }
 }
 
-function itemOf({ assignment: { bundle, digest }, state, since, healthySince, failed }: Running): ReportItem {
+function revisionOf({ digest, values }: Version): Pick<ReportItem, "digest" | "values"> {
+  return { digest: shortenDigest(digest), values: hashValues(values) };
+}
+
+function isSame(a: Version, b: Version | undefined): boolean {
+  return a.digest === b?.digest && hashValues(a.values) === hashValues(b.values);
+}
+
+function itemOf({ assignment, state, since, healthySince, failed }: Running): ReportItem {
+  const { bundle } = assignment;
   const unhealthy = `apps/v1 Deployment shop/${bundle}`;
   return {
     bundle,
-    digest: shortenDigest(digest),
-    values: "",
+    ...revisionOf(assignment),
     record: 1,
     state,
     since: formatTimestamp(since),
     healthyFor: 0,
     objects: { total: 1, healthy: healthySince === null ? 0 : 1, drifted: 0 },
     ...(healthySince === null && { unhealthy }),
-    ...(failed && { failed: { digest: shortenDigest(failed.digest), code: "unhealthy", unhealthy, isLate: true } }),
+    ...(failed && { failed: { ...revisionOf(failed), code: "unhealthy", unhealthy, isLate: true } }),
   };
 }

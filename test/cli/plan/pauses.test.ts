@@ -1,0 +1,25 @@
+import { expect, test } from "vitest";
+import { approve, command, dayPasses, job, merge, plan, play, playStaged, type Step, ship } from "./scripted-team.ts";
+
+const LANE = { lines: { lane: "emergency" } };
+const STAYS = /^waiting: a person has paused the run pos-2, and the pause stays for the new version/m;
+const ENDS = /^warning: a person has paused the run pos-2, and this merge ends that pause/m;
+
+/** The row plans a pull request, and then merges it. */
+test.each<[string, Parameters<typeof plan>, Step[], RegExp, number]>([
+  ["a merge", [{ motto: "m2" }], [], STAYS, 0],
+  ["an emergency", [{ motto: "m2" }, LANE], [approve], ENDS, 4],
+])("the plan of %s says what becomes of a person's pause", async (_name, request, steps, words, sites) => {
+  const paused = [ship({ vat: "m1" }), command("pause")];
+  expect((await play([...paused, plan(...request)])).output).toMatch(words);
+  const team = await play([...paused, ship(...request), ...steps, dayPasses]);
+  expect(await team.sitesWith("m2")).toBe(sites);
+});
+
+test("a version that a person writes into the file ends the pause, as the plan says", async () => {
+  const paused = [ship({ vat: "m1" }), ship({ motto: "m2" }), command("pause")];
+  const promotion = { lines: { version: "1.1.2" } };
+  expect((await playStaged([...paused, plan({}, promotion)])).output).toMatch(ENDS);
+  const team = await playStaged([...paused, merge({}, promotion), job(), dayPasses]);
+  expect(await team.sitesWith("m2")).toBe(4);
+});
