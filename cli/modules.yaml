@@ -128,6 +128,7 @@ build:
   - schema/validator.ts
   - source-content.ts
   - staged-bundle.ts
+  - version-sources.ts
   - yaml-text.ts
 
 # Read values from encrypted files, with the user's `sops`.

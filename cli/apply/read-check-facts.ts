@@ -6,6 +6,7 @@ import { isAtLeast } from "../../shared/semver.ts";
 import { askHub } from "../agents/ask-hub.ts";
 import { siteAgents } from "../agents/site-agents.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
+import { sourcesOf } from "../build/version-sources.ts";
 import type { Draft } from "../checkout/draft.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { versionsWithUsedNames } from "../checks/acceptances.ts";
@@ -98,8 +99,9 @@ async function readHubFacts(
 async function readReleasedAcceptances(repository: Repository, version: VersionToCheck): Promise<readonly string[]> {
   if (version.acceptance.names.length === 0 || !isNewToRollouts(version)) return [];
   const names: string[] = [];
-  for (const { source } of versionsWithUsedNames(version)) {
-    const released = await sourceAt({ folder: repository.folder, treeish: source.commit, path: source.path });
+  for (const manifest of versionsWithUsedNames(version)) {
+    const sources = await sourcesOf(repository, manifest);
+    const released = sources && (await sourceAt(sources));
     names.push(...(released?.acceptance.names ?? []));
   }
   return names;

@@ -148,9 +148,11 @@ export async function readExport(reading: Reading, bundles: readonly string[] | 
 
 async function keysForVersions(reading: Reading, concerned: ReadonlySet<string>): Promise<Set<string>> {
   const root = reading.roots.newest.document;
-  const ofBundles = [...concerned]
-    .filter((bundle) => delegationFor(root, bundle) !== undefined)
-    .flatMap((bundle) => [keyForBundle(root, bundle), keyForBundle(root, bundle, { isPublished: true })]);
+  const delegated = [...concerned].filter((bundle) => delegationFor(root, bundle) !== undefined);
+  const ofBundles = delegated.flatMap((name) => [
+    keyForBundle(root, name),
+    keyForBundle(root, name, { isPublished: true }),
+  ]);
   return await heldAmong(reading, concerned.size === 0 ? [] : [...ofBundles, ...keysForRolloutFiles(root)]);
 }
 

@@ -171,8 +171,8 @@ async function uncommittedWarnings(
   { draft, rollouts }: BuiltRelease,
   steps: readonly ShownRelease[],
 ): Promise<string[]> {
-  const written = steps.flatMap(({ action }) => action.rollouts.map(({ file }) => file));
-  const paths = rollouts.map(({ file }) => file).filter((file) => !written.includes(file));
+  const written = new Set(steps.flatMap(({ action }) => action.rollouts.map(({ file }) => file)));
+  const paths = rollouts.map(({ file }) => file).filter((file) => !written.has(file));
   // Some settings, such as `cosign`, are not part of a version, but other clones need them too.
   if (steps.length === 0) paths.push(...(await pathsToCommit(checkout, draft)));
   const uncommitted = paths.length === 0 ? [] : await checkout.changedFiles(paths);

@@ -3,10 +3,9 @@
  * a name covers the difference that the folder's last version was published with, and no other.
  */
 import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
-import { type BundleFolder, objectId, type Repository } from "../git/repository.ts";
-import { gitText } from "../git/run-git.ts";
-import { sourceAt } from "./content/source-paths.ts";
+import type { BundleFolder, Repository } from "../git/repository.ts";
 import { type Acceptance, type Harm, nameOfHarm } from "./harms.ts";
+import { sourcesOf } from "./version-sources.ts";
 
 interface Found {
   harms: readonly Harm[];
@@ -31,20 +30,4 @@ export async function withShortNames(
 
 function shortlyNamed({ harms, acceptance }: Found): string[] {
   return harms.filter(({ kind, subject }) => acceptance.names.includes(nameOfHarm({ kind, subject }))).map(nameOfHarm);
-}
-
-/** A squash merge drops the commit that a version names, and is the next change of its folder. */
-async function sourcesOf(
-  { folder, commit }: Repository,
-  { source, version, createdAt }: BundleManifest,
-): Promise<BundleFolder | null> {
-  const { path } = source;
-  if ((await objectId(folder, source.commit)) !== null) return { folder, path, treeish: source.commit };
-  // In a shallow clone, the oldest commit seems to make all earlier changes.
-  if ((await gitText(folder, ["rev-parse", "--is-shallow-repository"])) === "true") return null;
-  const later = await gitText(folder, ["rev-list", "--first-parent", `--since=${createdAt}`, commit, "--", path]);
-  for (const treeish of later.split("\n").filter(Boolean).toReversed()) {
-    if ((await sourceAt({ folder, path, treeish }))?.version === version) return { folder, path, treeish };
-  }
-  return null;
 }

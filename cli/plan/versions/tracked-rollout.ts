@@ -102,10 +102,10 @@ export function returnableVersions({ present, earlier }: TrackedRollout): PastVe
 
 /** Lists the versions from which the file was reverted, and that it has not named since. */
 export function revertedInGit(rollout: TrackedRollout): PastVersion[] {
-  const kept = [rollout.present, ...returnableVersions(rollout)].map(({ version }) => version);
+  const kept = new Set([rollout.present, ...returnableVersions(rollout)].map(({ version }) => version));
   const isPassed = ({ version }: PastVersion, index: number): boolean =>
     [rollout.present, ...rollout.earlier.slice(0, index)].some((later) => isHigherVersion(version, later.version));
-  return rollout.earlier.filter((each, index) => !kept.includes(each.version) && isPassed(each, index));
+  return rollout.earlier.filter((each, index) => !kept.has(each.version) && isPassed(each, index));
 }
 
 /** Returns true if the file named a higher version before its present one. */
