@@ -101,6 +101,7 @@ rollout:
   - requests/revert-bundle.ts
   - requests/revert-target.ts
   - requests/reverted-values.ts
+  - requests/seen-state.ts
   - requests/site-requests.ts
   - requests/start-run.ts
   - requests/succession.ts

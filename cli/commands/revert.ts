@@ -7,8 +7,10 @@ import {
   choicesProblem,
   groupText,
   leftTexts,
+  NO_SITE_ROLLS_BACK,
   revertHeadline,
   revertRemarks,
+  rollsSitesBack,
   STILL_IN_MAIN,
   strandedSites,
   strandedText,
@@ -50,8 +52,8 @@ async function revert(context: CliContext, bundle: string, options: RevertOption
     return context.setExitCode(1);
   }
   const unknown = "The revert was sent to the hub, and may have begun. To make sure, run the command again.";
-  // The request names the version that the person has seen, in case a run has completed meanwhile.
-  const sending = client.revertBundle(path, { reason, who, to: preview.to ?? undefined });
+  // The request names what the person has seen, in case somebody has released a version meanwhile.
+  const sending = client.revertBundle(path, { reason, who, to: preview.to ?? undefined, seen: preview.stateId });
   context.sayIfInterrupted?.(unknown);
   const done = await sending;
   const git = sourceRevertCommand(done);
@@ -70,7 +72,7 @@ function previewLines(view: BundleRevertView): string[] {
 
 function resultLine({ bundle, runs, groups }: BundleRevertView): string {
   if (runs.length === 0) return `To revert further, run ${advice(`revert ${bundle} --to VERSION`)}.`;
-  return groups.some(({ from, to }) => from !== to)
+  return rollsSitesBack({ groups })
     ? "The revert has begun. To follow it, run `skerry fleet status`."
-    : "No site rolls back, but the hub gives the reverted versions to no further site.";
+    : NO_SITE_ROLLS_BACK;
 }

@@ -22,6 +22,8 @@ export interface AuditedCommand {
   origin?: Origin | undefined;
   /** Says what was done, for commands whose effect no run shows. */
   result?: string;
+  /** Names the pauses that the command has ended, which may be those of other people. */
+  ended?: readonly string[];
 }
 
 interface AuditedDecision {
@@ -48,8 +50,9 @@ export function auditEntries({ command, changes, decided, known, now }: AuditedD
     return { at, who, ...origin, action: "start", target: `run ${run.id}`, reason: null, before: null, after };
   });
   if (command === undefined) return entries;
-  const { origin = UNKNOWN_ORIGIN, result, ...asked } = command;
+  const { origin = UNKNOWN_ORIGIN, result, ended = [], ...asked } = command;
   const changed = decided.filter((run) => !committed.includes(run) && isTarget(run, command, known));
+  const after = result === undefined ? statesOf(changed) : { result };
   return [
     ...entries,
     {
@@ -57,7 +60,7 @@ export function auditEntries({ command, changes, decided, known, now }: AuditedD
       ...asked,
       ...origin,
       before: statesOf(changed.flatMap(({ id }) => known.get(id) ?? [])),
-      after: result === undefined ? statesOf(changed) : { result },
+      after: ended.length === 0 ? after : { ...after, ended: [...ended] },
     },
   ];
 }

@@ -1,20 +1,24 @@
 import { AppError } from "../../shared/errors.ts";
+import { lowerFirst } from "../../shared/findings/status/headline.ts";
 import { isVerbAllowed, type RunVerb } from "../../shared/run-verbs.ts";
 import { acceptEntry, entriesToAccept } from "../features/crashes/accept-crashes.ts";
 import type { BundleCrashes } from "../features/crashes/crash-entry.ts";
 import { isSameVersion } from "../fleet/commits.ts";
 import { isRecent, isRepeated, type PastRequest, withRequest } from "../fleet/requests.ts";
-import type { RunCommand } from "../people/commands.ts";
-import { isStop } from "../rollout/facts/blockers.ts";
+import type { CommandOutcome, RunCommand } from "../people/commands.ts";
+import { isPausing, isStop } from "../rollout/facts/blockers.ts";
 import { type BundleFacts, factsOfBundle } from "../rollout/facts/bundle-facts.ts";
 import { isRollbackRun, keepsVersions } from "../rollout/model/purpose.ts";
 import { hasPause, isUnrevertedRollbackRun, type Run } from "../rollout/model/run.ts";
+import { withRuns } from "../rollout/requests/apply-file.ts";
 import { applyVerb, resumeCatchUp, resumeInSpiteOfTrouble, supersededBy } from "../rollout/requests/apply-verb.ts";
 import { withEndOfRollout } from "../rollout/requests/deleted-files.ts";
+import { changeSinceSeen, outdatedError } from "../rollout/requests/seen-state.ts";
 import { startRunOfRecords } from "../rollout/requests/start-run.ts";
 import { runToApprove } from "../rollout/requests/takeover.ts";
 import { upgradeWaits, withoutUpgradeWaits } from "../rollout/requests/upgrade-waits.ts";
 import { refusalReason, revertedInGitText, whyNotNow } from "../rollout/requests/verb-rules.ts";
+import { describePause, rowOf } from "../rollout/status/reasons.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
 import { startNotices } from "./apply-changes.ts";
@@ -35,7 +39,7 @@ export interface PlannedCommand {
   /**
    * Returns the resulting run once the decision is stored. If no run started, it throws the reason.
    */
-  result(): Run;
+  result(): Run & Pick<CommandOutcome, "ended">;
 }
 
 /**
@@ -80,6 +84,7 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
   // A pause that is requested again after it has ended must take effect again.
   if (verb !== "pause" && isRepeated(run.requests, request)) return { input: null, result };
   const facts = factsOfBundle(run.target.bundle, state.hubFacts(), now);
+  refuseIfOutdated(run, command, facts, state);
   const refusal = refusalReason(run, command, facts.runs.get(run.id)?.blockers ?? []);
   if (verb === "abort" && facts.runs.get(run.id)?.rollout.isDeleted && run.superseded === undefined) {
     // A run that is under way is aborted, too. The version of a completed run is not stopped.
@@ -92,7 +97,8 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
     // If the run itself has no pause to end, `resume` is for trouble, late sites and crashes.
     const resumed = verb === "resume" ? resumeWaits(run, command, request, facts, state) : null;
     if (resumed === null) throw new AppError("usage", refusal, { where: run.id });
-    return { ...resumed, result };
+    const { ended, ...planned } = resumed;
+    return { ...planned, result: () => ({ ...result(), ended }) };
   }
   const applied = applyVerb(run, command, facts, state.members);
   if (verb === "pause" && applied.run === run) return { input: null, result };
@@ -101,14 +107,41 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
   const endsRestore = hasPause(run, "restore") && !hasPause(applied.run, "restore");
   const endsCrashPause = verb === "resume" && hasPause(run, "crashes") && !hasPause(applied.run, "crashes");
   const crashes = endsCrashPause ? acceptedCrashes(run, command, facts, state) : null;
+  const ended = pausesEndedBy(command, applied.run, facts);
+  const audited = { ...auditedCommand({ ...command, run: run.id }), ended };
   return {
-    input: { runs, notices, ...(crashes && { crashes }), command: auditedCommand({ ...command, run: run.id }) },
+    input: { runs, notices, ...(crashes && { crashes }), command: audited },
     more: {
       ...(endsRestore && endRestore(state)),
       ...(site !== undefined && { sites: afterCommandBy(who, state.site(site)) }),
     },
-    result,
+    result: () => ({ ...result(), ...(ended.length > 0 && { ended }) }),
   };
+}
+
+function refuseIfOutdated(run: Run, command: RunCommand, facts: BundleFacts, state: EngineState): void {
+  const blockers = facts.runs.get(run.id)?.blockers ?? [];
+  const change = changeSinceSeen(command, {
+    run,
+    blockers,
+    file: state.rollouts.get(run.rollout),
+    members: state.members,
+  });
+  if (change !== null) throw outdatedError(change);
+}
+
+/** Names the pauses that no longer hold the run once it has become `after`. */
+function pausesEndedBy({ verb, isLimited }: RunCommand, after: Run, facts: BundleFacts): string[] {
+  if (verb !== "resume" && verb !== "promote" && verb !== "retry") return [];
+  const pausesIn = ({ runs }: BundleFacts) => runs.get(after.id)?.blockers.filter(isPausing) ?? [];
+  const left = pausesIn(factsOfBundle(facts.bundle, withRuns(facts.hub, [after]), facts.now));
+  return pausesIn(facts)
+    .filter(({ id }) => left.every((other) => other.id !== id))
+    .map(({ reason }) => {
+      // The figures of a reason may name another rollout, or fields of the version's content.
+      const isHidden = isLimited === true && !("who" in reason);
+      return `the pause ${isHidden ? `because ${lowerFirst(rowOf(reason).meaning)}` : describePause(reason, { partial: true })}`;
+    });
 }
 
 /**
@@ -121,33 +154,35 @@ function resumeWaits(
   request: PastRequest,
   facts: BundleFacts,
   state: EngineState,
-): Pick<PlannedCommand, "input" | "more"> | null {
+): (Pick<PlannedCommand, "input" | "more"> & { ended: string[] }) | null {
   const { hub, now } = facts;
   const { who, reason } = command;
   const stable = resumeCatchUp(run.rollout, facts);
   const waits = upgradeWaits(hub, now).filter(({ rollout }) => rollout === run.rollout);
   const crashes = acceptedCrashes(run, command, facts, state);
   const accepted = resumeInSpiteOfTrouble(stable?.id === run.id ? stable : run, now);
-  const news = [
-    ...(accepted === null ? [] : [`${run.id}: the trouble so far was accepted`]),
-    ...(crashes === null ? [] : [`${run.id}: the crashes so far were accepted`]),
-    ...(stable === null ? [] : [`${stable.id}: the catching up was resumed`]),
-    ...(waits.length === 0 ? [] : [`${run.id}: the wait after the upgrade was ended`]),
-  ];
-  if (news.length === 0) return null;
+  const endings = [
+    accepted && { wait: "the wait for sites in trouble", news: `${run.id}: the trouble so far was accepted` },
+    crashes && { wait: "the warning about crashes", news: `${run.id}: the crashes so far were accepted` },
+    stable && { wait: "the pause of the catching up", news: `${stable.id}: the catching up was resumed` },
+    waits[0] && { wait: "the wait after the upgrade", news: `${run.id}: the wait after the upgrade was ended` },
+  ].filter((ending) => ending != null);
+  if (endings.length === 0) return null;
   const asked = {
     ...(accepted ?? (stable?.id === run.id ? stable : run)),
     requests: withRequest(run.requests, request),
   };
-  const notices = news.map((each) => notice(now, "run", `${each} by ${who}: ${reason}`, { who }));
+  const ended = endings.map(({ wait }) => wait);
+  const notices = endings.map(({ news }) => notice(now, "run", `${news} by ${who}: ${reason}`, { who }));
   return {
     input: {
       runs: stable === null ? [asked] : [stable, asked],
       notices,
       ...(crashes && { crashes }),
-      command: auditedCommand(command),
+      command: { ...auditedCommand(command), ended },
     },
     more: { sites: withoutUpgradeWaits(waits, hub) },
+    ended,
   };
 }
 
@@ -185,6 +220,7 @@ function planStart(run: Run, command: RunCommand, state: EngineState, now: numbe
   if (last.id !== run.id) {
     throw new AppError("usage", `rollout ${rollout} has a newer run: ${last.id}`, { where: run.id });
   }
+  refuseIfOutdated(last, command, facts, state);
   if (!mayStart) {
     const records = command.recordsOnly ? ". It delivers the newest site records itself, wave by wave" : "";
     throw new AppError("usage", `no new run can start, because ${last.id} has not ended${records}`, { where: last.id });

@@ -14,7 +14,7 @@ import type { Site, Span } from "../fleet/site.ts";
 import { Inbox } from "../messages/inbox.ts";
 import { type IncomingMessage, receiveMessage } from "../messages/open-message.ts";
 import { type Signer, signAssignments } from "../messages/sign-frame.ts";
-import type { FleetCommand, FleetCommandResult, Repeatable, RunCommand, SiteCommand } from "../people/commands.ts";
+import type { CommandOutcome, FleetCommand, FleetCommandResult, RunCommand, SiteCommand } from "../people/commands.ts";
 import { forbidden, whyNotDuringPause } from "../people/limit-pause.ts";
 import { type PolledRepository, RepositoryPoller } from "../repository/repository-poller.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";
@@ -317,7 +317,7 @@ export class Engine implements HubPort, BusEvents {
     this.runInBackground(() => this.commit("breach", { notices: this.refusals.violation(violation) }));
   }
 
-  act(command: RunCommand): Promise<Run & Repeatable> {
+  act(command: RunCommand): Promise<Run & CommandOutcome> {
     return this.command(async () => {
       this.checkLimits(command);
       const { input, more, result } = planCommand(command, this.state, this.options.clock.now());

@@ -3,8 +3,11 @@ import { AppError } from "../../shared/errors.ts";
 import { entryOf, type Freeze, isInEffect, isSameEntry, type PauseEntry } from "../fleet/pause-entry.ts";
 import { isRepeated, withRequest } from "../fleet/requests.ts";
 import type { FleetCommand, FleetCommandResult } from "../people/commands.ts";
+import { isPausing } from "../rollout/facts/blockers.ts";
 import { factsOfBundle } from "../rollout/facts/bundle-facts.ts";
+import type { Reason } from "../rollout/model/reason.ts";
 import { isPausedByRestore, type Run } from "../rollout/model/run.ts";
+import { outdatedError } from "../rollout/requests/seen-state.ts";
 import { withoutRestorePause } from "../rollout/requests/start-run.ts";
 import { upgradeWaits, withoutUpgradeWaits } from "../rollout/requests/upgrade-waits.ts";
 import { describePause } from "../rollout/status/reasons.ts";
@@ -46,7 +49,7 @@ interface Change {
 export function planFleetCommand(command: FleetCommand, state: State, now: number): PlannedFleetCommand {
   const { verb, who, reason, origin, freeze } = command;
   const before = new Map(state.runs);
-  const request = { who, what: JSON.stringify([verb, reason, freeze, state.meta.term]), at: now };
+  const request = { who, what: JSON.stringify([verb, reason, freeze, state.meta.term]) + (command.id ?? ""), at: now };
   // A pause that is requested again after it has ended must take effect again.
   const isRepeat = verb === "resume" && isRepeated(state.meta.requests, request);
   const waits = verb === "resume" ? upgradeWaits(state.hubFacts(), now) : [];
@@ -55,20 +58,43 @@ export function planFleetCommand(command: FleetCommand, state: State, now: numbe
     : verb === "pause"
       ? afterPause(command, state.meta, now)
       : afterResume(command, state, waits, now);
+  const ended = changed === null ? [] : endedBy(changed, state.meta);
+  if (verb === "resume" && changed !== null) refuseIfOutdated(command, changed, state.meta);
   const result = () => ({
-    ...changedRuns(before, state.runs),
+    ...changedRuns(before, state, now),
+    ...(ended.length > 0 && { ended }),
     ...(changed?.cancelled && { cancelled: changed.cancelled }),
     ...(changed?.allowed ? { allowed: changed.allowed } : waits.length > 0 && remainingWaits(state, now)),
   });
   if (changed === null) return { change: null, result };
   const { meta, runs = [], what, allowed = [] } = changed;
-  const audited = { action: verb, target: "fleet", who, reason, origin, ...(what && { result: what }) };
+  const audited = { action: verb, target: "fleet", who, reason, origin, ended, ...(what && { result: what }) };
   const notices = [notice(now, "run", `${what ?? `fleet ${verb}d`} by ${who}: ${reason}`, { who })];
   const more = {
     meta: { ...meta, requests: withRequest(meta.requests, request) },
     sites: withoutUpgradeWaits(allowed, state),
   };
   return { change: { input: { runs, notices, command: audited }, more }, result };
+}
+
+/** Throws `usage` if `resume` would not end what the person has seen. */
+function refuseIfOutdated({ pauses: seen, freeze }: FleetCommand, after: Change, before: Meta): void {
+  if (seen === undefined) return;
+  const entriesOf = (meta: Meta) => (freeze === undefined ? meta.paused?.by : meta.freezes) ?? [];
+  const unseen = without(without(entriesOf(before), entriesOf(after.meta)), seen);
+  if (unseen.length === 0 && without(seen, entriesOf(before)).length === 0) return;
+  const news = unseen.map(({ who, reason }) => `There is now a pause by ${who}: ${reason}`);
+  throw outdatedError("a pause has begun or ended", ...news);
+}
+
+/** The answer has a field of its own for the freezes that were cancelled. */
+function endedBy({ meta: after, runs = [] }: Change, before: Meta): string[] {
+  const pauses = without(before.paused?.by ?? [], after.paused?.by ?? []).filter(({ isFreeze }) => !isFreeze);
+  const endsRestore = runs.length > 0 || before.restored !== after.restored;
+  return [
+    ...pauses.map(({ who, reason }) => `the pause by ${who}: ${reason}`),
+    ...(endsRestore ? ["the pause after the restore of the hub"] : []),
+  ];
 }
 
 /** Records that a person has overruled the hub's suspicion of its own clock. */
@@ -80,16 +106,23 @@ export function trustClockInput({ verb, who, reason, origin }: FleetCommand, now
   };
 }
 
-function changedRuns(before: ReadonlyMap<string, Run>, after: ReadonlyMap<string, Run>): FleetCommandResult {
+function changedRuns(before: ReadonlyMap<string, Run>, state: State, now: number): FleetCommandResult {
   const result: FleetCommandResult = { runs: [], left: [] };
-  for (const run of after.values()) {
+  for (const run of state.runs.values()) {
     const was = before.get(run.id) ?? run;
     const { id, phase } = run;
     if (hasResumed(was, run) || (phase.kind === "paused" && was.phase.kind !== "paused")) result.runs.push(id);
     else if (phase.kind === "paused")
-      result.left.push({ run: id, why: describePause(phase.because, { partial: true }) });
+      result.left.push({ run: id, why: describePauses(run, phase.because, state, now) });
   }
   return result;
+}
+
+/** `first` is the cause that the run's phase names. */
+function describePauses({ id, target }: Run, first: Reason, state: State, now: number): string {
+  const blockers = factsOfBundle(target.bundle, state.hubFacts(), now).runs.get(id)?.blockers ?? [];
+  const reasons = [first, ...blockers.filter(isPausing).map(({ reason }) => reason)];
+  return [...new Set(reasons.map((reason) => describePause(reason, { partial: true })))].join(", and ");
 }
 
 /** Begins and ends the freezes whose time has come. Returns null if nothing changes. */

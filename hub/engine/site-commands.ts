@@ -3,11 +3,12 @@ import { AppError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { SITE_VERBS } from "../../shared/run-verbs.ts";
 import { isRepeated } from "../fleet/requests.ts";
-import type { FleetMember, Site } from "../fleet/site.ts";
+import type { FleetMember, Hold, Pin, Site } from "../fleet/site.ts";
 import type { SiteCommand } from "../people/commands.ts";
 import { factsOfBundle } from "../rollout/facts/bundle-facts.ts";
 import { siteState } from "../rollout/facts/evidence.ts";
 import { rolloutOf } from "../rollout/model/run-id.ts";
+import { outdatedError } from "../rollout/requests/seen-state.ts";
 import { askAgain, revertSite } from "../rollout/requests/site-requests.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
@@ -98,18 +99,38 @@ export function afterCommandBy(who: string, site: Site): Site[] {
   return site.requests?.some((request) => request.who !== who) ? [{ ...site, requests: [] }] : [];
 }
 
-function changeHold({ verb, who, reason }: SiteCommand, site: Site, now: number): Changed {
-  const { hold, cloned, ...released } = site;
+function changeHold(command: SiteCommand, site: Site, now: number): Changed {
+  const { verb, who, reason, seenAt } = command;
+  const { hold, laterHolds = [], cloned, ...released } = site;
+  const holds = hold === undefined ? [] : [hold, ...laterHolds];
   if (verb === "hold") {
     const message = "begins no update until it is released; an update that has begun goes on";
-    return { site: { ...site, hold: { who, reason, at: hold?.at ?? now } }, message };
+    return { site: { ...site, ...withHold(holds, { who, reason, at: now }) }, message };
   }
-  if (hold !== undefined || cloned !== undefined) return { site: released, message: "may begin updates again" };
+  // The API has times in whole seconds.
+  const unseen = holds.find(({ at }) => seenAt !== undefined && at >= seenAt + 1000);
+  if (unseen !== undefined) throw outdatedError(`${unseen.who} has held ${site.id}`, `The reason is: ${unseen.reason}`);
+  const ended = holds.map((each) => `; this has ended the hold by ${each.who}: ${each.reason}`).join("");
+  if (hold !== undefined || cloned !== undefined) return { site: released, message: `may begin updates again${ended}` };
   const held = site.report?.body.held;
   const suspension = describeSuspensions(site.report?.body.suspended);
   const resume = suspension === null ? "" : `; ${suspension}; see \`skerry site resume\``;
   const cause = held === undefined ? resume : `; people at the site hold it: ${held}`;
   throw new AppError("usage", `${site.id} is not held from the hub${cause}`);
+}
+
+/** A person's second hold only changes the reason of their first one. */
+function withHold(holds: readonly Hold[], added: Hold): Pick<Site, "hold" | "laterHolds"> {
+  const isKnown = holds.some(({ who }) => who === added.who);
+  const [hold = added, ...laterHolds] = isKnown
+    ? holds.map((each) => (each.who === added.who ? { ...each, reason: added.reason } : each))
+    : [...holds, added];
+  return { hold, ...(laterHolds.length > 0 && { laterHolds }) };
+}
+
+function refuseOtherVersion({ to }: SiteCommand, pin: Pin | undefined): void {
+  if (to === undefined || pin === undefined || pin.target.version === to) return;
+  throw outdatedError("the site's versions have changed", `It would now roll back to ${pin.target.version}`);
 }
 
 /** The engine then sends the question `sync`, which ends the agent's pause. */
@@ -141,6 +162,7 @@ function changeBundles(command: SiteCommand, member: FleetMember, state: EngineS
         ? revertSite(ofBundle, facts, state.versionObjects())
         : askAgain(verb === "retry" ? verb : "redeploy", ofBundle, facts);
     if (answer === null) continue;
+    if ("asked" in answer) refuseOtherVersion(command, answer.asked.pin);
     if ("refusal" in answer) refused.add(answer.refusal);
     else {
       asked[bundle] = answer.asked;

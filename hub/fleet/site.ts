@@ -73,7 +73,9 @@ export interface Site {
   /** Is set if two machines connect as this site. The site is held until a person releases it. */
   cloned?: { since: number; connectedAt: number };
   /** Is set if people hold the site from the hub. It gets no new version until they release it. */
-  hold?: { who: string; reason: string; at: number };
+  hold?: Hold;
+  /** Other people have held the site too, after `hold`. */
+  laterHolds?: readonly Hold[];
   /** Lists the trouble that people have marked as known. No decision reads it. */
   known?: readonly KnownMark[] | undefined;
   /** Holds, by bundle, what people have requested for this site alone. */
@@ -151,6 +153,12 @@ export interface Asked {
    * Records a `site retry` or `site redeploy` of the version (a `versionKey`) that `run` assigned.
    */
   again?: { run: string; version: string; record: number; retry?: number };
+}
+
+export interface Hold {
+  who: string;
+  reason: string;
+  at: number;
 }
 
 /** Records that `site revert` has rolled the site back to this target and site record. */

@@ -16,6 +16,8 @@ export interface RunCommand {
   reason: string;
   /** Tells a new request from a repetition with the same reason. */
   id?: string | undefined;
+  /** The `stateId` of the run that the person saw. */
+  seen?: string | undefined;
   /** The wave that the person saw open. */
   wave?: string | undefined;
   /** Of `approve`: other names and addresses that may be those of `who`. */
@@ -41,6 +43,8 @@ export interface RevertQuestion extends BundleRevertRequest {
 }
 
 export interface RevertCommand extends RevertQuestion {
+  /** The `stateId` of the preview that the person saw. */
+  seen?: string | undefined;
   who: string;
   reason: string;
   origin?: Origin;
@@ -53,6 +57,10 @@ export interface SiteCommand {
   reason: string;
   /** Only for these bundles; left out: all. `revert` needs exactly one. */
   bundles?: readonly string[];
+  /** Of `revert`: the version to which the person expects the site to roll back. */
+  to?: string | undefined;
+  /** Of `release`: the time in ms at which the person saw the site's holds. */
+  seenAt?: number | undefined;
   /** The person has no role without limits for this verb. */
   isLimited?: boolean;
   origin?: Origin;
@@ -107,18 +115,24 @@ export interface FleetCommand {
   freeze?: number;
   /** `resume` only overrules the hub's suspicion of its own clock. */
   trustsHubClock?: true;
+  /** Tells a new request from a repetition with the same reason. */
+  id?: string | undefined;
+  /** The pauses or freezes that the person saw before `resume`. */
+  pauses?: readonly { who: string; reason: string }[] | undefined;
   origin?: Origin;
 }
 
-export interface Repeatable {
+export interface CommandOutcome {
   /** The command was carried out before, so it has changed nothing now. */
   isRepeated?: true;
+  /** Names each pause or wait that the command has ended. */
+  ended?: string[];
 }
 
-export interface FleetCommandResult extends Repeatable {
+export interface FleetCommandResult extends CommandOutcome {
   /** The runs that it paused or resumed. */
   runs: string[];
-  /** Runs that stay paused, for a reason of their own. */
+  /** Runs that stay paused, each with all of its pauses. */
   left: { run: string; why: string }[];
   /** The freezes that `resume` ended. */
   cancelled?: readonly Freeze[];

@@ -15,13 +15,13 @@ import type { FleetMember } from "../fleet/site.ts";
 import type { EndedFault, Fault, TroubleLimits, TroubleTimes } from "../fleet/trouble-times.ts";
 import type { WrongClock } from "../fleet/wrong-clock.ts";
 import type {
+  CommandOutcome,
   FleetCommand,
   FleetCommandResult,
   KnownCommand,
   LogCommand,
   OperationCommand,
   OperationOutcome,
-  Repeatable,
   RevertCommand,
   RevertQuestion,
   RunCommand,
@@ -185,7 +185,7 @@ export interface HubPort {
    * Carries out a command, and resolves with its run once the run is stored. Throws `not-found` for
    * an unknown run, and `usage` with the reason if the run does not allow the verb.
    */
-  act(command: RunCommand): Promise<Run & Repeatable>;
+  act(command: RunCommand): Promise<Run & CommandOutcome>;
   /**
    * Resolves with a message about what was done. Throws `not-found`, or `usage` with the reason.
    */

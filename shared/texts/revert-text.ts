@@ -83,6 +83,20 @@ export function choicesProblem({ bundle, choices = [] }: BundleRevertView): { me
 export const STILL_IN_MAIN =
   "The change is still in main, so Skerry refuses the next release. To take it out, run this command in a checkout, and add --push or --branch NAME:";
 
+export function rollsSitesBack({ groups }: Pick<BundleRevertView, "groups">): boolean {
+  return groups.some(({ from, to }) => from !== to);
+}
+
+export const NO_SITE_ROLLS_BACK = "No site rolls back, but the hub gives the reverted versions to no further site.";
+
+/** Says what a revert has done, and whether it leaves sites on a reverted version. */
+export function revertResult(view: BundleRevertView): string {
+  if (view.runs.length === 0) return revertHeadline(view);
+  const stranded = strandedSites(view);
+  const result = rollsSitesBack(view) ? "The revert has begun." : NO_SITE_ROLLS_BACK;
+  return stranded.length === 0 ? result : `${strandedText(stranded)} ${result}`;
+}
+
 /** Returns the sites that a revert leaves on a reverted version. */
 export function strandedSites({ left, groups }: Pick<BundleRevertView, "left" | "groups">): string[] {
   return [...left.map(({ site }) => site), ...groups.flatMap(({ limit, sites }) => (limit === undefined ? [] : sites))];

@@ -3,16 +3,19 @@
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
+import type { HubPort } from "../../hub/views/snapshot.ts";
 import type { HubLab } from "../hub/engine/hub-lab.ts";
 import { startApi } from "../hub/http/start-api.ts";
 import { HOUR, OnCallLab } from "../hub/views/on-call-lab.ts";
 import { MERGE, pausedVersion } from "../hub/views/paused-version.ts";
-import { ShopLab } from "../hub/views/shop-lab.ts";
+import { ShopLab, SOAKING } from "../hub/views/shop-lab.ts";
 import { waitFor } from "../support/wait.ts";
 import { axeViolations } from "./axe.ts";
 import { startChromium } from "./chromium.ts";
 import { openPage } from "./open-page.ts";
 import { TOKEN } from "./stage.ts";
+
+type By = { who: string; reason: string };
 
 const SHOPS = ["s-1", "s-2", "s-3", "s-4"];
 let browser: Browser;
@@ -22,10 +25,10 @@ beforeAll(async () => {
   return () => browser.close();
 });
 
-async function open({ hub }: HubLab, path: string): Promise<Page> {
+async function open({ hub }: HubLab, path: string, isExpected = (_complaint: string) => false): Promise<Page> {
   const api = await startApi(hub, { assets: join(import.meta.dirname, "../../dist/ui"), token: TOKEN });
   const complaints: string[] = [];
-  const page = await openPage(browser, api.url + path, { complaints, timezoneId: "UTC" });
+  const page = await openPage(browser, api.url + path, { complaints, isExpected, timezoneId: "UTC" });
   page.setDefaultTimeout(120_000);
   onTestFinished(async () => {
     await page.context().close();
@@ -158,7 +161,56 @@ test("a pause passes a new wave, and a second resume with the same reason is a n
     await waitFor(() => expect(phase(), round).toBe("rolling"));
     await page.getByRole("dialog").waitFor({ state: "hidden" });
     await lab.hub.act({ run: "pos-2", verb: "pause", who: "grace", reason: round });
+    await page.getByText(`Paused by grace: ${round}`).first().waitFor();
   }
+});
+
+test.each([
+  ["Resume", "/rollouts/pos", (hub: HubPort, by: By) => hub.act({ run: "pos-2", verb: "pause", ...by })],
+  ["Resume all", "/", (hub: HubPort, by: By) => hub.actOnFleet({ verb: "pause", ...by })],
+])("%s names the pause that it ends, and leaves one that a colleague adds meanwhile", async (button, path, pause) => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", SOAKING);
+  await pause(lab.hub, { who: "ada", reason: "odd prices" });
+  const page = await open(lab, path, (complaint) => complaint.includes("409"));
+  const dialog = page.getByRole("dialog");
+  const openDialog = () => page.getByRole("button", { name: button, exact: true }).first().click();
+  await openDialog();
+  await dialog.getByText("Paused by ada: odd prices").waitFor();
+  await pause(lab.hub, { who: "grace", reason: "do not resume" });
+  await send(page, "Resume", "fixed");
+  await dialog
+    .getByRole("alert")
+    .getByText(/since you looked.*by grace: do not resume/)
+    .waitFor();
+  expect(lab.view("pos-2")?.phase).toBe("paused");
+  await check(page, `outdated-${button.replace(" ", "-").toLowerCase()}`);
+
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  await page.getByRole("main").getByText("do not resume").first().waitFor();
+  await openDialog();
+  await dialog.getByText("Paused by grace: do not resume").waitFor();
+  await send(page, "Resume", "I have asked her");
+  await waitFor(() => expect(lab.view("pos-2")?.phase).toBe("rolling"));
+});
+
+test("an open revert keeps its target, and asks before it covers a version that was released meanwhile", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0");
+  const page = await open(lab, "/bundles/pos");
+  await page.getByRole("button", { name: "Revert to an earlier version" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByText("This reverts pos 1.1.0 to 1.0.0").waitFor();
+  await lab.release("1.2.0");
+  await dialog.getByText("This reverts pos 1.1.0, 1.2.0 to 1.0.0").waitFor();
+  await send(page, "Revert", "wrong prices");
+  await check(page, "revert-newer-version");
+  expect(lab.view("pos-3")?.phase).toBe("completed");
+  await dialog.getByLabel("Also revert 1.2.0").check();
+  await send(page, "Revert", "wrong prices");
+  await dialog.getByText("The revert has begun").waitFor();
+  await lab.pass(15);
+  expect(lab.site("s-1").version("pos")).toBe("1.0.0");
 });
 
 test("a selection survives a search, a dialog has only its own answer, and a failure is no lack of matches", async () => {

@@ -192,7 +192,10 @@ test("stop everything", async () => {
     "new rollouts start paused, until `skerry fleet resume`",
   ]);
   expect(await answer("fleet status")).toContain("    All rollouts were paused by bob (by the hub's token): tills");
-  expect(await answer("fleet resume --reason done --who ada")).toEqual(["resumed: pos-2"]);
+  expect(await answer("fleet resume --reason done --who ada")).toEqual([
+    "resumed: pos-2",
+    "ended the pause by bob (by the hub's token): tills",
+  ]);
   expect(await fleet.skerry("fleet", "resume", "--reason", "again", "--who", "ada")).toMatchObject({
     code: 1,
     err: [expect.stringMatching(/^busy: the fleet is not paused; see `skerry rollout ls`/)],
@@ -205,13 +208,24 @@ test("the same request changes nothing the second time, and the answer says so",
   await answer("fleet pause --reason tills --who bob");
   await answer("rollout pause pos --reason prices --who bob");
   const stillPaused = expect.stringMatching(/pos-2 is still paused.*tills.*A further resume needs another --reason/);
-  expect(await resume("rollout", "resume", "pos")).toMatchObject({ code: 1, err: [stillPaused] });
+  expect(await resume("rollout", "resume", "pos")).toMatchObject({
+    code: 1,
+    out: [
+      expect.stringMatching(/paused by bob .*: tills/),
+      "pos-2: ended the pause by bob (by the hub's token): prices",
+    ],
+    err: [stillPaused],
+  });
   expect(await resume("rollout", "resume", "pos")).toEqual({
     code: 1,
     out: [expect.stringMatching(/paused by bob .*: tills/)],
     err: [warning, stillPaused],
   });
-  expect(await resume("fleet", "resume")).toEqual({ code: 0, out: ["resumed: pos-2"], err: [] });
+  expect(await resume("fleet", "resume")).toEqual({
+    code: 0,
+    out: ["resumed: pos-2", expect.stringMatching(/^ended .*: tills$/)],
+    err: [],
+  });
   expect(await resume("rollout", "resume", "pos")).toMatchObject({ code: 0, err: [warning] });
   expect(await resume("fleet", "resume")).toEqual({ code: 0, out: [], err: [warning] });
 });
@@ -288,7 +302,9 @@ test("hold a site, and see which ones are held", async () => {
   expect(sites.at(-1)).toBe(`s-5   healthy      pos 1.0.0           is held, and gets 1.1.0 after that: ${held}`);
   const status = await answer("fleet status");
   expect(status.join("\n")).toMatch(/held from the hub .*: s-5\n +stocktaking /);
-  expect(await answer("site release s-5 --reason done --who bob")).toEqual(["s-5: may begin updates again"]);
+  expect(await answer("site release s-5 --reason done --who bob")).toEqual([
+    "s-5: may begin updates again; this has ended the hold by bob (by the hub's token): stocktaking",
+  ]);
   expect((await answer("fleet status")).join()).not.toContain("held");
 });
 

@@ -108,7 +108,7 @@ function changesAfterRestore({ paused, sites, rollouts }: Pauses): SiteChange[] 
 }
 
 function answerLines(answer: FleetVerbAnswer, isFreeze: boolean, now: number): string[] {
-  const { verb, runs, left, paused, freezes, cancelled, allowed = [], waiting = [], isRepeated } = answer;
+  const { verb, runs, left, paused, freezes, cancelled, allowed = [], waiting = [], ended = [], isRepeated } = answer;
   const isStillPaused = verb === "resume" && paused !== null;
   const isSilent = runs.length === 0 && (isFreeze || isStillPaused || isRepeated === true || allowed.length > 0);
   return [
@@ -119,6 +119,7 @@ function answerLines(answer: FleetVerbAnswer, isFreeze: boolean, now: number): s
     ...freezes
       .filter(({ hasBegun }) => !hasBegun || verb === "pause")
       .flatMap((each) => [`freeze ${freezeText(each, now)}`, ...unfinishedTexts(each.unfinished)]),
+    ...ended.map((each) => `ended ${each}`),
     ...left.map(({ run, why }) => `${run} stays paused ${withLocalTimes(why, now)}`),
     ...changeTexts(allowed).map((change) => `allowed the change of ${change}`),
     ...upgradeWaitLines(waiting),

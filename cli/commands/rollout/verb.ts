@@ -5,6 +5,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import { strandedText } from "../../../shared/texts/revert-text.ts";
+import { withLocalTimes } from "../../../shared/texts/time-text.ts";
 import { REPEATED_REQUEST, resumesLateSites } from "../../../shared/texts/verb-effect.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
@@ -91,18 +92,25 @@ async function changeRun(
     return context.setExitCode(1);
   }
   const { others = [], stranded = [] } = revert ?? {};
-  const body = { reason, recordsOnly, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
+  // A person may take minutes to answer the question whether to lift a stop.
+  const seen = verb === "start" && context.isInteractive ? run.stateId : undefined;
+  const body = { reason, recordsOnly, seen, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
   // The first rollout may have been reverted already, before the person learnt of the others.
   const isDone = others.length > 0 && (run.phase === "reverting" || run.phase === "reverted");
   const changed: VerbAnswer = isDone ? run : await client.runVerb(run, verb, body);
   if (changed.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
   if (wantsData(output)) context.printData(changed);
-  else context.print(runLine(changed, context.now));
+  else context.print(...answerLines(changed, context.now));
   if (verb === "resume") failIfStillPaused(context, run, changed);
   await revertOthers(context, client, others, options);
   if (stranded.length === 0) return;
   context.printError(strandedText(stranded));
   context.setExitCode(1);
+}
+
+function answerLines(answer: VerbAnswer, now: number): string[] {
+  const ended = answer.ended?.map((each) => `${answer.id}: ended ${withLocalTimes(each, now)}`) ?? [];
+  return [runLine(answer, now), ...ended];
 }
 
 /** A script must not take a run for resumed that has another pause, or has paused again. */
@@ -132,7 +140,7 @@ async function changeAll(
   const changed: VerbAnswer[] = [];
   for (const run of open) {
     const answer = await client.runVerb(run, verb, { reason, wave, who });
-    if (!wantsData(output)) context.print(runLine(answer, context.now));
+    if (!wantsData(output)) context.print(...answerLines(answer, context.now));
     if (answer.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
     if (verb === "resume") failIfStillPaused(context, run, answer);
     changed.push(answer);

@@ -4,6 +4,7 @@ import {
   bundleRevertRequest,
   bundleRevertView,
 } from "../../../shared/contract/api/bundle-revert.ts";
+import { AppError } from "../../../shared/errors.ts";
 import { choicesProblem } from "../../../shared/texts/revert-text.ts";
 import { sourceRevertCommand } from "../../../shared/texts/source-revert.ts";
 import { type ApiRoute, commandRoute, readRoute } from "../api-route.ts";
@@ -32,11 +33,15 @@ const REVERT = commandRoute({
     seen: { hub },
     options: { log },
     parameters: { name: bundle },
-    body: { to, reason },
+    body: { to, seen, reason },
     who,
     origin,
   }) => {
-    const view = viewOf(await hub.revert({ bundle, to, who, reason, origin }));
+    const view = await hub.revert({ bundle, to, seen, who, reason, origin }).then(viewOf, (error: unknown) => {
+      if (!(error instanceof AppError) || error.code !== "usage") throw error;
+      return problemResponse("conflict", error.message, error.fix === undefined ? {} : { fix: error.fix });
+    });
+    if (view instanceof Response) return view;
     if (view.choices !== undefined) {
       const { message, fix } = choicesProblem(view);
       return problemResponse("conflict", message, { fix });

@@ -16,7 +16,7 @@ export const CHANGE_FLEET = commandRoute({
   answer: fleetVerbAnswer,
   verbs: FLEET_VERBS,
   handle: async ({ seen: { hub }, options: { log }, verb, body, who, origin }) => {
-    const { reason, who: _statedName, trustHubClock, ...times } = body;
+    const { reason, who: _statedName, trustHubClock, id, pauses, ...times } = body;
     const wrong = Object.keys(times).find((key) => (key === "freeze") !== (verb === "resume"));
     if (wrong !== undefined)
       return problemResponse("bad-request", `${verb} does not take \`${wrong}\``, { fix: "remove it" });
@@ -26,7 +26,15 @@ export const CHANGE_FLEET = commandRoute({
       });
     try {
       const dates = Object.fromEntries(Object.entries(times).map(([key, time = ""]) => [key, Date.parse(time)]));
-      const command = { verb, who, reason, ...dates, ...(trustHubClock && { trustsHubClock: trustHubClock }) };
+      const command = {
+        verb,
+        who,
+        reason,
+        id,
+        pauses,
+        ...dates,
+        ...(trustHubClock && { trustsHubClock: trustHubClock }),
+      };
       const { cancelled, ...result } = await hub.actOnFleet({ ...command, origin });
       log.info({ verb, who, reason, ...times }, `${verb} of the fleet by ${who}: ${reason}`);
       const after = hub.read();

@@ -31,10 +31,10 @@ export const CHANGE_RUN = commandRoute({
       const run = await hub.act({ run: id, verb, ...body, who, ...approver, origin });
       log.info({ run: id, verb, who, reason: body.reason }, `${verb} of ${id} by ${who}: ${body.reason}`);
       const view = await viewOf(hub, name, run.id);
-      return run.isRepeated ? { ...view, isRepeated: run.isRepeated } : view;
+      const { isRepeated, ended } = run;
+      return { ...view, ...(isRepeated && { isRepeated }), ...(ended && { ended }) };
     } catch (error) {
-      if (error instanceof AppError && error.code === "usage")
-        return conflict(error.message, await viewOf(hub, name, id));
+      if (error instanceof AppError && error.code === "usage") return conflict(error, await viewOf(hub, name, id));
       throw error;
     }
   },
@@ -47,8 +47,8 @@ async function viewOf(hub: HubPort, rollout: string, id: string): Promise<RunVie
   return view;
 }
 
-function conflict(refusal: string, run: RunView): Response {
+function conflict({ message: refusal, fix: advice }: AppError, run: RunView): Response {
   const detail = `${refusal}. The run has been ${run.phase} since ${run.since}. ${run.words.replace(/\.$/, "")}`;
   const fix = run.verbs.length === 0 ? "this run has ended" : `now possible: ${run.verbs.join(", ")}`;
-  return problemResponse("conflict", detail, { fix, run });
+  return problemResponse("conflict", detail, { fix: advice ?? fix, run });
 }

@@ -1,11 +1,12 @@
 import {
+  changeSiteRequest,
   type SiteVerbAnswer,
   siteRevertRequest,
   siteVerbAnswer,
-  siteVerbRequest,
 } from "../../../shared/contract/api/verb.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
+import type { SiteCommand } from "../../people/commands.ts";
 import { type ApiRoute, type CommandRequest, commandRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
 
@@ -17,7 +18,7 @@ const REVERT = commandRoute({
   body: siteRevertRequest,
   answer: siteVerbAnswer,
   verbs: ["revert"],
-  handle: (command) => actOnSite(command, { bundles: [command.body.bundle] }),
+  handle: (command) => actOnSite(command, { bundles: [command.body.bundle], to: command.body.to }),
 });
 
 const CHANGE = commandRoute({
@@ -25,17 +26,20 @@ const CHANGE = commandRoute({
   method: "post",
   path: "/api/v1/sites/{id}/{verb}",
   summary: "Act on a single site",
-  body: siteVerbRequest,
+  body: changeSiteRequest,
   answer: siteVerbAnswer,
   verbs: SITE_VERBS,
-  handle: (command) => actOnSite(command, {}),
+  handle: (command) => {
+    const { seenAt } = command.body;
+    return actOnSite(command, seenAt === undefined ? {} : { seenAt: Date.parse(seenAt) });
+  },
 });
 
 export const SITE_VERB_ROUTES: readonly ApiRoute[] = [REVERT, CHANGE];
 
 async function actOnSite(
   command: CommandRequest<"{id}", unknown, { reason: string }, SiteVerb | "revert">,
-  only: { bundles?: string[] },
+  only: Pick<SiteCommand, "bundles" | "to" | "seenAt">,
 ): Promise<SiteVerbAnswer | Response> {
   const { seen, options, verb, who, origin } = command;
   const site = command.parameters.id;
@@ -48,6 +52,7 @@ async function actOnSite(
     return { site, verb, words };
   } catch (error) {
     if (!(error instanceof AppError) || (error.code !== "usage" && error.code !== "not-found")) throw error;
-    return problemResponse(error.code === "usage" ? "conflict" : "not-found", error.message);
+    const { code, message, fix } = error;
+    return problemResponse(code === "usage" ? "conflict" : "not-found", message, fix === undefined ? {} : { fix });
   }
 }

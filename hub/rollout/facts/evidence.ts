@@ -167,10 +167,11 @@ export function requestFor(
  * the hub, and a cloned site is held too.
  */
 export function holdReason(site: Site): string | null {
-  const { hold, report } = site;
+  const { hold, laterHolds = [], report } = site;
   const held = cloneProblem(site) ?? report?.body.held;
   if (hold === undefined) return held ?? null;
-  return `${hold.reason} (${hold.who}, at the hub)${held === undefined ? "" : `; ${held}`}`;
+  const atHub = [hold, ...laterHolds].map(({ who, reason }) => `${reason} (${who}, at the hub)`);
+  return [...atHub, ...(held === undefined ? [] : [held])].join("; ");
 }
 
 /**

@@ -139,7 +139,7 @@ interface Interventions {
   harmCountsFrom?: number;
   revert?: Revert;
   /** A revert of this run in Git has also reverted these earlier versions. */
-  alsoReverted: readonly { target: Target; isLocal?: true }[];
+  alsoReverted: readonly PassedVersion[];
   abort?: { who: string; reason: string; at: number } & Pick<Revert, "isLocal">;
   requests: readonly PastRequest[];
 }
@@ -196,6 +196,25 @@ export type Pause =
   | { kind: "crashes"; message: string }
   | { kind: "restore"; message: string };
 
+export interface PassedVersion {
+  target: Target;
+  isLocal?: true;
+  /** Is set if the run was reverted already, and a later revert has added this version. */
+  by?: RevertAuthor;
+}
+
+export type RevertAuthor = Pick<Revert, "because" | "at">;
+
+/** Says who reverted this version of the run, and when. Returns undefined if nobody has. */
+export function authorOfRevert(run: Pick<Run, "revert" | "alsoReverted">, target: Target): RevertAuthor | undefined {
+  const { revert, alsoReverted } = run;
+  if (revert === undefined) return undefined;
+  const passed = alsoReverted.find(
+    (each) => each.target.digest === target.digest && each.target.values === target.values,
+  );
+  return passed?.by ?? { because: revert.because, at: revert.firstAt ?? revert.at };
+}
+
 export interface Revert {
   /** The cause is a person, a revert in Git, or the failures in a wave. */
   because: Reason;
@@ -208,6 +227,8 @@ export interface Revert {
   /** Lists the Jobs that ran, because the rollback does not undo them. */
   jobs: readonly FinishedJob[];
   at: number;
+  /** If a person has taken a person's revert further, `because` and this time are of the first. */
+  firstAt?: number;
   /** This was the hub's term. After a restore, a revert from an earlier term waits for a person. */
   term: number;
   /**

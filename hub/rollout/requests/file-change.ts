@@ -11,7 +11,7 @@ import { comesAfter } from "../facts/lineage.ts";
 import type { RolloutRecord } from "../facts/rollout-record.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { type Reason, WHOLE_RUN } from "../model/reason.ts";
-import { isAutomatic, isStopped, type Run } from "../model/run.ts";
+import { isAutomatic, isStopped, type RevertAuthor, type Run } from "../model/run.ts";
 import { pendingProgress } from "../model/site-progress.ts";
 import { describeStop } from "../status/run-status.ts";
 import { withRevert } from "./record-revert.ts";
@@ -65,28 +65,29 @@ function repeatsStopped(last: Run, target: Target, history: History): boolean {
  */
 export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts, fleet: Fleet): Run {
   const passed = passedVersions(replaced, target, facts.history);
-  const last = passed.length === 0 ? replaced : withPassed(replaced, passed, fleet, facts.now);
+  const isSameContent = target.digest === replaced.target.digest;
+  const message = `the file was reverted to ${isSameContent ? "earlier values" : target.version}`;
+  const because: Reason = { kind: "file", ...WHOLE_RUN, message };
+  const last = passed.length === 0 ? replaced : withPassed(replaced, passed, fleet, { because, at: facts.now });
   const { revert } = last;
-  const isSameContent = target.digest === last.target.digest;
   // A version that a person or a failure has stopped stays stopped for all rollouts.
   const isLocal = isSameContent && (!isStopped(last) || (revert ?? last.abort)?.isLocal === true);
   const isReverted = revert?.covers === "rollout" && !isAutomatic(revert) && revert.isAborted !== true;
   const isCurrent = isReverted && (revert.term === facts.hub.term || revert.because.kind === "file");
   if (isCurrent && isLocal === (revert.isLocal === true)) return last;
-  const message = `the file was reverted to ${isSameContent ? "earlier values" : target.version}`;
-  const because: Reason = { kind: "file", ...WHOLE_RUN, message };
   return withRevert(last, { because, covers: "rollout", ...(isLocal && { isLocal }) }, facts, fleet);
 }
 
 /** A site that has moved here with a passed version joins the run, so that the revert covers it. */
-export function withPassed(run: Run, passed: Run["alsoReverted"], fleet: Fleet, now: number): Run {
+export function withPassed(run: Run, passed: Run["alsoReverted"], fleet: Fleet, by: RevertAuthor): Run {
   const joining = [...fleet.values()]
     .filter(({ id }) => run.spec.late !== "ignore" && !run.sites.has(id))
     .map((member) => siteState(member, run.target.bundle))
     .filter((site) => selects(run, site) && passed.some(({ target }) => isSameVersion(site.item, target)));
-  const progress = pendingProgress(run.plan.waves.length - 1, now);
+  const progress = pendingProgress(run.plan.waves.length - 1, by.at);
   const sites = run.sites.with(joining.map(({ member }) => [member.id, progress]));
-  return { ...run, sites, alsoReverted: [...run.alsoReverted, ...passed] };
+  const added = run.revert === undefined ? passed : passed.map((each) => ({ ...each, by }));
+  return { ...run, sites, alsoReverted: [...run.alsoReverted, ...added] };
 }
 
 /** Lists the versions between the target and the last run that are not reverted yet. */

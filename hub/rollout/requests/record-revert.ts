@@ -73,12 +73,22 @@ export function withRevert(run: Run, scope: Scope, facts: BundleFacts, fleet: Fl
 
 function reverted(run: Run, scope: Scope, jobs: Revert["jobs"], { hub, now }: BundleFacts): Run {
   const { abort: _, ...revived } = run;
+  const { revert: earlier } = run;
+  const isTakenFurther = earlier?.because.kind === "person" && scope.because.kind === "person";
+  const first = isTakenFurther && { because: earlier.because, firstAt: earlier.firstAt ?? earlier.at };
   const keepsValuesSince = scope.keepsValuesSince ?? run.revert?.keepsValuesSince;
   return {
     ...(run.superseded === undefined ? revived : run),
     // Sites that the run has just started must take no slot from the sites that roll back.
     ...(run.revert === undefined && { slotsTakenAt: [] }),
-    revert: { ...scope, ...(keepsValuesSince !== undefined && { keepsValuesSince }), jobs, at: now, term: hub.term },
+    revert: {
+      ...scope,
+      ...first,
+      ...(keepsValuesSince !== undefined && { keepsValuesSince }),
+      jobs,
+      at: now,
+      term: hub.term,
+    },
   };
 }
 

@@ -85,9 +85,10 @@ function revertRollout(
   const wasLocal = (revert ?? abort) === undefined || (revert ?? abort)?.isLocal === true;
   const isDone = !isAllowed && revert?.covers === "rollout" && (lacksSites || !wasLocal);
   if (isDone && passed.length === 0) return null;
-  const run = withPassed(present, passed, hub.members, now);
+  const because = reasonOf({ kind: "person", who, reason });
+  const run = withPassed(present, passed, hub.members, { because, at: now });
   const scope = {
-    because: reasonOf({ kind: "person", who, reason }),
+    because,
     covers: "rollout",
     keepsValuesSince: firstStartOf(run, facts),
     // A limited role must not narrow a stop that already reaches all rollouts.

@@ -3,7 +3,7 @@ import { formatCount } from "../../../shared/texts/labels.ts";
 import { isOrAre, sitesOf } from "../../../shared/texts/site-health.ts";
 import type { Completion, Rollback, RunOutlook, SiteSummary } from "../model/outlook.ts";
 import type { Reason } from "../model/reason.ts";
-import { NO_SUCCESSOR, type Phase, type Revert, type Run } from "../model/run.ts";
+import { authorOfRevert, NO_SUCCESSOR, type Phase, type Revert, type Run } from "../model/run.ts";
 import { type Details, NO_DETAILS } from "./reason-row.ts";
 import { describePause, isPause, pauseDetails, reasonSentences } from "./reasons.ts";
 import { aboutSites, joinSentences, type Sentence } from "./sentences.ts";
@@ -121,7 +121,9 @@ function rollbackSentences(
 }
 
 /** For example: `pos 1.2.0 was reverted in run pos-3 by ada: wrong prices`. */
-export function describeStop({ id, target, revert, abort }: Pick<Run, "id" | "target" | "revert" | "abort">): string {
+export function describeStop(run: Pick<Run, "id" | "target" | "revert" | "alsoReverted" | "abort">): string {
+  const { id, target, abort } = run;
+  const revert = authorOfRevert(run, target);
   const cause = revert ? describeRevert(revert.because, { partial: true }) : `by ${abort?.who}: ${abort?.reason}`;
   return `${target.bundle} ${target.version} was ${revert ? "reverted" : "aborted"} in run ${id} ${cause}`;
 }

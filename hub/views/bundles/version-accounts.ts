@@ -11,7 +11,7 @@ import { type History, historyOf } from "../../rollout/facts/history.ts";
 import type { RolloutRecord } from "../../rollout/facts/rollout-record.ts";
 import { type AnyRun, oldestFirst } from "../../rollout/model/archived-run.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
-import { isFinal, isStopped, type Revert } from "../../rollout/model/run.ts";
+import { authorOfRevert, isFinal, isStopped, type RevertAuthor } from "../../rollout/model/run.ts";
 import type { Snapshot } from "../snapshot.ts";
 
 /** Says what became of a version in one rollout. */
@@ -115,7 +115,9 @@ function fatesByDigest({ rollouts }: History): Map<string, Fate[]> {
 function fatesInRollout(record: RolloutRecord): Fate[] {
   const byDigest = (runs: Iterable<AnyRun>) => new Map(Array.from(runs, (run) => [run.target.digest, run]));
   const [stable, proven] = [byDigest(record.stables), byDigest(record.proven.toReversed())];
-  const reverts = new Map(Array.from(record.reverted.values(), ({ target, run }) => [target.digest, run.revert]));
+  const reverts = new Map(
+    Array.from(record.reverted.values(), ({ target, run }) => [target.digest, authorOfRevert(run, target)]),
+  );
   const lastRuns = byDigest(oldestFirst([...record.versions.values()]));
   return Array.from(lastRuns, ([digest, run]): Fate => {
     const rollout = record.name;
@@ -125,7 +127,7 @@ function fatesInRollout(record: RolloutRecord): Fate[] {
     if (stable.has(digest) && !(isOpen && isCompleted && run.phase.kind === "paused"))
       return { rollout, state: "stable", run: proven.get(digest) ?? run };
     if (isOpen && run.superseded === undefined) return { rollout, state: openState(run), run };
-    const revert = run.revert ?? reverts.get(digest);
+    const revert = authorOfRevert(run, run.target) ?? reverts.get(digest);
     if (proven.has(digest)) return { rollout, state: "outdated", run: proven.get(digest) ?? run };
     if (revert !== undefined) return { rollout, state: "reverted", run, stop: stopOf(revert) };
     if (run.abort !== undefined) return { rollout, state: "aborted", run, stop: run.abort };
@@ -139,7 +141,7 @@ function openState({ phase }: AnyRun): FateState {
 }
 
 /** The failures behind an automatic revert are left out, because they name sites. */
-function stopOf({ because, at }: Revert): NonNullable<Fate["stop"]> {
+function stopOf({ because, at }: RevertAuthor): NonNullable<Fate["stop"]> {
   if (because.kind === "person") return { at, who: because.who, reason: because.reason };
   return { at, reason: because.kind === "file" ? "its rollout file names an earlier version" : "it failed at sites" };
 }

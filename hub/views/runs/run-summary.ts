@@ -17,6 +17,7 @@ import { keepsVersions } from "../../rollout/model/purpose.ts";
 import { allOf, type Reason } from "../../rollout/model/reason.ts";
 import { isFinal, isPausedByRestore, type Run } from "../../rollout/model/run.ts";
 import { FAILURES, isFailure } from "../../rollout/model/site-progress.ts";
+import { stateIdOf } from "../../rollout/requests/seen-state.ts";
 import { unapprovedSites } from "../../rollout/requests/takeover.ts";
 import type { Details } from "../../rollout/status/reason-row.ts";
 import {
@@ -55,7 +56,17 @@ import { nextOpening } from "./window-openings.ts";
  */
 type RunSummary = Pick<
   RunView,
-  "health" | "unhealthy" | "heldBy" | "words" | "sentences" | "unapproved" | "opensAt" | "forecast" | "crashes" | "next"
+  | "health"
+  | "unhealthy"
+  | "heldBy"
+  | "words"
+  | "sentences"
+  | "unapproved"
+  | "opensAt"
+  | "forecast"
+  | "crashes"
+  | "next"
+  | "stateId"
 >;
 
 /** Holds what the summaries of all runs share, so that it is computed only once for a snapshot. */
@@ -86,6 +97,12 @@ export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | 
       return health;
     },
   };
+}
+
+/** Returns nothing for an archived run, which takes no command. */
+function stateIdField({ run, blockers }: RunSnapshot, { rollouts, members }: FleetFacts): { stateId?: string } {
+  const file = rollouts.find(({ name }) => name === run.rollout);
+  return blockers === undefined ? {} : { stateId: stateIdOf({ run, blockers, file, members }) };
 }
 
 export function isFinished({ phase }: Run): boolean {
@@ -147,6 +164,7 @@ export function runSummary(
     ...(forecast !== null && { forecast }),
     ...(crashes.length > 0 && { crashes }),
     ...(next !== "" && { next }),
+    ...stateIdField(seen, fleet),
   };
 }
 

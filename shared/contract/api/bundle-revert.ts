@@ -2,14 +2,18 @@ import * as z from "zod/mini";
 import { openEnum } from "../../open-enum.ts";
 import { dnsLabel, siteId, version } from "../documents/schema-types.ts";
 import { revertView } from "./fleet.ts";
-import { siteVerbRequest } from "./verb.ts";
+import { seenState, siteVerbRequest } from "./verb.ts";
 
 /** These schemas describe `/api/v1/bundles/{name}/revert`. */
 
 /** The default is the newest version that has completed before the present one. */
 export const bundleRevertQuery = z.strictObject({ to: z.optional(version) });
 
-export const bundleRevertRequest = z.strictObject({ ...siteVerbRequest.shape, ...bundleRevertQuery.shape });
+export const bundleRevertRequest = z.strictObject({
+  ...siteVerbRequest.shape,
+  ...bundleRevertQuery.shape,
+  seen: seenState,
+});
 
 /** Describes sites for which the revert has the same result. */
 const siteGroup = z.object({
@@ -52,6 +56,8 @@ export const bundleRevertView = z.object({
   mayFail,
   deletes,
   needed,
+  /** Stands for `to` and `versions`. A request can send it back as `seen`. */
+  stateId: z.optional(z.string()),
   /** This command takes the change out of `main`. It is null without `to` or `versions`. */
   git: z.nullable(z.string()),
 });

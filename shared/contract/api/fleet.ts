@@ -362,6 +362,8 @@ export const runView = z.object({
    * is left out for archived runs.
    */
   blockers: z.exactOptional(z.array(z.object({ kind: z.string() }))),
+  /** A request can send this back as `seen`. It is left out for archived runs. */
+  stateId: z.exactOptional(z.string()),
   /** It is left out for archived runs. */
   verdict: z.exactOptional(verdict),
   /**

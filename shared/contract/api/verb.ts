@@ -3,7 +3,7 @@ import { grant } from "../../grants/grant.ts";
 import { openEnum } from "../../open-enum.ts";
 import { FLEET_VERBS } from "../../run-verbs.ts";
 import { USER_ROLES } from "../../user-roles.ts";
-import { dnsLabel, siteId, timestamp } from "../documents/schema-types.ts";
+import { dnsLabel, siteId, timestamp, version } from "../documents/schema-types.ts";
 import { fleetPauseView, freezeDates, runView } from "./fleet.ts";
 
 /** These schemas describe the commands that people send to the hub's API, and the API's errors. */
@@ -30,11 +30,28 @@ const by = {
   reason: z.string().check(z.trim(), z.minLength(1), z.maxLength(300)),
 };
 
-/** This is the body of `POST /api/v1/sites/{id}/{verb}`. */
+/** Each request about a site has these fields. */
 export const siteVerbRequest = z.strictObject(by);
 
+/**
+ * This is the body of `POST /api/v1/sites/{id}/{verb}`. The hub refuses `release` if somebody has
+ * held the site after `seenAt`, which is a time on the hub's clock.
+ */
+export const changeSiteRequest = z.strictObject({ ...by, seenAt: z.optional(timestamp) });
+
 /** This is the body of `POST /api/v1/sites/{id}/revert`. */
-export const siteRevertRequest = z.strictObject({ ...by, bundle: dnsLabel });
+export const siteRevertRequest = z.strictObject({
+  ...by,
+  bundle: dnsLabel,
+  /** The hub refuses the request if the site would roll back to another version than this. */
+  to: z.optional(version),
+});
+
+/** This is the `stateId` of an earlier answer. The hub refuses a request that is outdated. */
+export const seenState = z.optional(z.string().check(z.maxLength(100)));
+
+/** A request with another `id` is no repetition, even if it has the same reason. */
+const requestId = z.optional(dnsLabel);
 
 export const siteVerbAnswer = z.object({ site: siteId, verb: z.string(), words: z.string() });
 
@@ -50,15 +67,18 @@ export const verbRequest = z.strictObject({
   site: z.optional(siteId),
   /** Makes `start` roll out new site records only, so each site keeps its version. */
   recordsOnly: z.optional(z.literal(true)),
-  /** A request with another `id` is no repetition, even if it has the same reason. */
-  id: z.optional(dnsLabel),
+  id: requestId,
+  seen: seenState,
 });
 
 /** Is set if the hub had already received this request, and so changed nothing. */
 const isRepeated = z.optional(z.literal(true));
 
+/** Names each pause or wait that the request has ended, as in `the pause by ada: stock-taking`. */
+const ended = z.optional(z.array(z.string()));
+
 /** The answer shows the run as it is after the request. */
-export const verbAnswer = z.extend(runView, { isRepeated });
+export const verbAnswer = z.extend(runView, { isRepeated, ended });
 
 export const PROBLEMS = [
   "bad-request", // the query or the body is not valid
@@ -102,6 +122,12 @@ export const fleetVerbRequest = z.strictObject({
   freeze: z.optional(timestamp),
   /** `resume` only lets windows open although the sites disagree with the hub's clock. */
   trustHubClock: z.optional(z.literal(true)),
+  id: requestId,
+  /**
+   * Lists the entries of `paused.by` that the person saw, or with `freeze` those of `freezes`. The
+   * hub refuses `resume` if it would end another one, or if one of these has ended.
+   */
+  pauses: z.optional(z.array(z.object({ who: z.string(), reason: z.string() }))),
 });
 
 /** `from` is null if the site lacks the bundle, and equals `to` if only values change. */
@@ -117,7 +143,7 @@ export const fleetVerbAnswer = z.object({
   verb: openEnum(FLEET_VERBS),
   /** Lists the runs that the command paused or resumed. */
   runs: z.array(dnsLabel),
-  /** Lists the runs that stay paused for a reason of their own. */
+  /** Lists the runs that stay paused, each with all of its pauses. */
   left: z.array(z.object({ run: dnsLabel, why: z.string() })),
   /** Lists the freezes that `resume` ended. */
   cancelled: z.optional(z.array(freezeDates)),
@@ -126,6 +152,7 @@ export const fleetVerbAnswer = z.object({
   /** Lists the changes that still wait, because `resume` has ended a pause or a freeze instead. */
   waiting: z.optional(z.array(siteChange)),
   isRepeated,
+  ended,
   /** These fields give the hub's time and the pauses after the command. */
   now: timestamp,
   ...fleetPauseView.shape,

@@ -3,6 +3,7 @@ import type { FleetCommand } from "../../../hub/people/commands.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 const STOP: FleetCommand = { verb: "pause", who: "ada", reason: "tills are down" };
+const ended = ["the pause by ada: tills are down"];
 const GO: FleetCommand = { verb: "resume", who: "bob", reason: "tills are back" };
 const SLOW = rollout("1.0.0").replace("soak: 8s", "soak: 1h");
 
@@ -28,7 +29,7 @@ test("a pause of the fleet stops its runs and each new one, also after a restart
   expect(phase("pos-2")).toMatchObject({ kind: "paused", because: { who: "ada" } });
   expect(lab.run("pos-2").run.stage.kind).toBe("planned");
   expect(lab.site("s-1").version("pos")).toBe("1.0.0");
-  expect(await lab.hub.actOnFleet(GO)).toEqual({ runs: ["pos-2"], left: [] });
+  expect(await lab.hub.actOnFleet(GO)).toEqual({ runs: ["pos-2"], left: [], ended });
   await lab.pass(30);
   expect([phase("pos-2").kind, lab.site("s-2").version("pos")]).toEqual(["completed", "1.1.0"]);
   expect(lab.hub.read().paused).toBeUndefined();
@@ -46,7 +47,7 @@ test("a run that is paused for another reason stays paused", async () => {
   await lab.pass(2);
   const left = [{ run: "pos-1", why: "by ada: tills are down" }];
   expect(await lab.hub.actOnFleet(STOP)).toEqual({ runs: [], left });
-  expect(await lab.hub.actOnFleet(GO)).toEqual({ runs: [], left });
+  expect(await lab.hub.actOnFleet(GO)).toEqual({ runs: [], left, ended });
   await expect(lab.hub.actOnFleet({ ...GO, reason: "once more" })).rejects.toThrow("the fleet is not paused");
 });
 
@@ -70,6 +71,7 @@ test("a run whose file was deleted during the pause is not resumed", async () =>
   lab.deploy(null);
   await lab.pass(7);
   expect(await lab.hub.actOnFleet(GO)).toEqual({
+    ended,
     runs: [],
     left: [{ run: "pos-1", why: "because its file cannot be used: rollouts/pos.yaml was deleted" }],
   });

@@ -235,7 +235,7 @@ test("`fleet resume` continues what a restore paused, also a completed run whose
   await hellos();
   await lab.pass(10);
   expect(phases()).toEqual([["pos-1", "paused"]]);
-  expect(await resume()).toEqual({ runs: ["pos-1"], left: [] });
+  expect(await resume()).toEqual({ runs: ["pos-1"], left: [], ended: ["the pause after the restore of the hub"] });
   await lab.pass(5);
   expect(phases()).toEqual([["pos-1", "completed"]]);
   expect(await resume()).toEqual({ runs: [], left: [], isRepeated: true });

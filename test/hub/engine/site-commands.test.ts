@@ -209,7 +209,7 @@ const release = () => lab.hub.actOnSite({ site: "s-1", verb: "release", who: "bo
 test("a script that always gives the same reason ends each new hold", async () => {
   for (const reason of ["stock", "stock again"]) {
     await lab.hub.actOnSite({ site: "s-1", verb: "hold", who: "ada", reason });
-    expect(await release()).toBe("s-1: may begin updates again");
+    expect(await release()).toBe(`s-1: may begin updates again; this has ended the hold by ada: ${reason}`);
   }
 });
 

@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { BundleDetails, BundleVersionView } from "../../../../shared/contract/api/bundle.ts";
 import type { BundleRevertView } from "../../../../shared/contract/api/bundle-revert.ts";
 import {
@@ -7,6 +7,7 @@ import {
   leftTexts,
   revertHeadline,
   revertRemarks,
+  revertResult,
   STILL_IN_MAIN,
 } from "../../../../shared/texts/revert-text.ts";
 import { useHub } from "../state/hub-answer.ts";
@@ -29,18 +30,25 @@ export function isRevertTarget({ rollouts = [], removes }: BundleVersionView): b
 /** This form does the same as `skerry revert`. */
 export function RevertForm({ revertOf: bundle, to: suggested, close }: RevertRequest & { close(): void }) {
   const path = `/api/v1/bundles/${bundle}/revert`;
-  const [to, setTo] = useState(suggested);
+  const [picked, setTo] = useState(suggested);
   const [done, setDone] = useState<BundleRevertView | null>();
   const usual = useHub<BundleRevertView>(path, { isLive: true });
-  const chosen = useHub<BundleRevertView>(to === undefined ? null : `${path}?to=${encodeURIComponent(to)}`, {
-    isLive: true,
-  });
-  const { data, refusal } = to === undefined ? usual : chosen;
+  // The hub's default follows each release, but the target must stay what the person saw first.
+  const firstDefault = useRef<string | null>(null);
+  firstDefault.current ??= usual.data?.to ?? null;
+  const to = picked ?? firstDefault.current ?? undefined;
+  const isUsual = to === undefined || to === usual.data?.to;
+  const chosen = useHub<BundleRevertView>(isUsual ? null : `${path}?to=${encodeURIComponent(to)}`, { isLive: true });
+  const { data, refusal } = isUsual ? usual : chosen;
+  const firstSeen = useRef(new Map<string | undefined, BundleRevertView>());
+  if (data !== null && !firstSeen.current.has(picked)) firstSeen.current.set(picked, data);
+  const seenVersions = firstSeen.current.get(picked)?.versions ?? [];
+  const added = data?.versions.filter((version) => !seenVersions.includes(version)) ?? [];
   const details = useHub<BundleDetails>(`/api/v1/bundles/${bundle}?last=${MAX_CHOICES}`, { isLive: true }).data;
   const earlier = details?.versions.filter(isRevertTarget) ?? [];
   const title = `Revert ${bundle}`;
   if (done !== undefined) return <Result {...{ title, close }} text={<Outcome view={done} />} />;
-  const request = () => ({ path, body: { ...(data?.to && { to: data.to }) } });
+  const request = () => ({ path, body: { ...(data?.to && { to: data.to }), seen: data?.stateId } });
   return (
     <VerbForm
       {...{ title, close, request }}
@@ -71,6 +79,12 @@ export function RevertForm({ revertOf: bundle, to: suggested, close }: RevertReq
       {refusal !== null && <p class="problem">The hub cannot show the effect: {refusal.detail}</p>}
       {refusal === null && data === null && <p class="quiet">Counting the sites…</p>}
       {refusal === null && data !== null && data.choices === undefined && <Preview view={data} />}
+      {added.map((version) => (
+        <label key={version} class="consent">
+          <input type="checkbox" required />
+          Also revert {version}, which somebody has released since you opened this dialog
+        </label>
+      ))}
     </VerbForm>
   );
 }
@@ -102,5 +116,5 @@ function Preview({ view }: { view: BundleRevertView }) {
 /** `view` is null if the hub's answer was lost. */
 function Outcome({ view }: { view: BundleRevertView | null }) {
   if (view === null) return <>The hub has not answered. It is safe to send the same revert again.</>;
-  return <Prose text={`The revert has begun.${view.git === null ? "" : ` ${STILL_IN_MAIN} \`${view.git}\``}`} />;
+  return <Prose text={`${revertResult(view)}${view.git === null ? "" : ` ${STILL_IN_MAIN} \`${view.git}\``}`} />;
 }

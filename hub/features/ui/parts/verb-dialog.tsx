@@ -191,7 +191,7 @@ function Form({ request, id }: { request: VerbRequest; id: string }) {
   if ("freeze" in request)
     return request.freeze === null ? <FreezeForm /> : <CancelFreezeForm freeze={request.freeze} />;
   if ("revertAt" in request) return <SiteRevertForm {...request} />;
-  return "sites" in request ? <SiteForm {...request} /> : <FleetForm {...request} />;
+  return "sites" in request ? <SiteForm {...request} /> : <FleetForm {...request} id={id} />;
 }
 
 function RunForm({
@@ -212,7 +212,7 @@ function RunForm({
   const wave = isForWave ? run.wave : null;
   const request = (field: (name: string) => string) => ({
     path: `${path}/${verb}`,
-    body: { id, ...(wave !== null && { wave }), ...(verb === "skip" && { site: field("site") }) },
+    body: { id, seen: run.stateId, ...(wave !== null && { wave }), ...(verb === "skip" && { site: field("site") }) },
   });
   return (
     <VerbForm
@@ -224,6 +224,7 @@ function RunForm({
       <p>
         <Prose text={verbEffect(run, verb)} />
       </p>
+      {ENDS_PAUSES.has(verb) && <Pauses texts={pausesOf(run)} />}
       {verb === "revert" && <RevertPreview run={run} preview={preview} />}
       {verb === "resume" && <WaitingSites {...resumed} />}
       {file?.isStopped === true && (
@@ -250,6 +251,26 @@ function RunForm({
         </label>
       )}
     </VerbForm>
+  );
+}
+
+const ENDS_PAUSES: ReadonlySet<Verb> = new Set(["resume", "promote", "retry"]);
+
+function pausesOf({ heldBy = [] }: RunView): string[] {
+  return heldBy.filter(({ effect }) => effect === "pauses" || effect === "suspends").map(({ words }) => words);
+}
+
+/** Whoever ends a pause must have read it, because it may be a colleague's. */
+function Pauses({ texts }: { texts: readonly string[] }) {
+  if (texts.length === 0) return null;
+  return (
+    <ul class="effects" aria-label="Pauses">
+      {texts.map((text) => (
+        <li key={text}>
+          <Prose text={text} />
+        </li>
+      ))}
+    </ul>
   );
 }
 
@@ -285,7 +306,9 @@ function WaitingSites({ groups, count }: SitesBehind) {
 
 function SiteForm({ sites, siteVerb }: Extract<VerbRequest, { siteVerb: SiteVerb }>) {
   const [{ title, effect }, isOneOfMany] = [SITE_VERB[siteVerb], sites.length > 1];
-  const request = () => ({ path: sites.map((site) => `/api/v1/sites/${site}/${siteVerb}`), body: {} });
+  const [seenAt] = useState(fleetStatus.value?.now);
+  const body = siteVerb === "release" ? { seenAt } : {};
+  const request = () => ({ path: sites.map((site) => `/api/v1/sites/${site}/${siteVerb}`), body });
   const names = sites.map(siteName).join(", ");
   return (
     <VerbForm
@@ -302,7 +325,7 @@ function SiteForm({ sites, siteVerb }: Extract<VerbRequest, { siteVerb: SiteVerb
 }
 
 function SiteRevertForm({ revertAt: site, bundle, to }: Extract<VerbRequest, { revertAt: string }>) {
-  const request = () => ({ path: `/api/v1/sites/${site}/revert`, body: { bundle } });
+  const request = () => ({ path: `/api/v1/sites/${site}/revert`, body: { bundle, to } });
   return (
     <VerbForm
       showsResult
@@ -365,15 +388,19 @@ function RepairForm({ site, repair, ...target }: RepairRequest) {
   );
 }
 
-function FleetForm({ fleetVerb: verb, preview }: Extract<VerbRequest, { fleetVerb: FleetVerb }>) {
-  const request = () => ({ path: `/api/v1/fleet/${verb}`, body: {} });
+function FleetForm({ fleetVerb: verb, preview, id }: Extract<VerbRequest, { fleetVerb: FleetVerb }> & { id: string }) {
   const fleet = fleetStatus.value;
+  // A pause that begins later must not slip into the list unread. A freeze has its own checkbox.
+  const [seen] = useState(fleet?.paused?.by.filter(({ isFreeze }) => !isFreeze) ?? []);
+  const pauses = [...seen, ...(fleet?.paused?.by.filter(({ isFreeze }) => isFreeze) ?? [])];
+  const request = () => ({ path: `/api/v1/fleet/${verb}`, body: verb === "resume" ? { id, pauses } : {} });
   if (fleet === null) return null;
   // A freeze can begin while the dialog is open, so a click on the button is not enough consent.
   const freezes = verb === "resume" && !fleet.isRestored ? freezesEndedByResume({ ...fleet, runs: [], sites: [] }) : [];
   return (
     <VerbForm {...{ verb, close, request }} submitLabel={VERB[verb]} title={`${VERB[verb]} all rollouts`}>
       <p>{verb === "pause" ? preview.pause : fleetVerbEffect({ ...fleet, runs: [] }, verb)}</p>
+      {verb === "resume" && <Pauses texts={seen.map(({ who, reason }) => `Paused by ${who}: ${reason}`)} />}
       {verb === "resume" && (fleet.paused?.by ?? []).every(({ isFreeze }) => isFreeze) && (
         <WaitingSites {...preview.resumed} />
       )}
@@ -418,10 +445,14 @@ function FreezeForm() {
 }
 
 function CancelFreezeForm({ freeze }: { freeze: FreezeView }) {
-  const request = () => ({ path: "/api/v1/fleet/resume", body: { freeze: freeze.from } });
+  // The hub cancels all freezes that begin at the same time.
+  const [freezes] = useState(fleetStatus.value?.freezes.filter(({ from }) => from === freeze.from) ?? [freeze]);
+  const request = () => ({ path: "/api/v1/fleet/resume", body: { freeze: freeze.from, pauses: freezes } });
   return (
     <VerbForm {...{ close, request }} verb="resume" submitLabel="Remove" title="Cancel the freeze">
-      <p>The freeze {freezeText(freeze, hubNow())}, will not begin.</p>
+      {freezes.map((each) => (
+        <p key={freezeText(each, null)}>The freeze {freezeText(each, hubNow())}, will not begin.</p>
+      ))}
     </VerbForm>
   );
 }
