@@ -6,9 +6,11 @@ import { parseDocument } from "yaml";
 import { waitingPath } from "../../shared/promotion/waiting-file.ts";
 import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
+import { changedSources } from "../checkout/draft.ts";
 import { editsAt, namedVersions } from "../checkout/rollout-files.ts";
 import type { BundleHistory } from "../git/bundle-history.ts";
 import { remembered } from "../git/git-session.ts";
+import type { Repository } from "../git/repository.ts";
 import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import type { FolderBuild, RecordState, RolloutPast, RolloutState } from "../plan/fleet-state.ts";
 import { equalVersions, leftVersion } from "../plan/versions/choose-versions.ts";
@@ -42,11 +44,13 @@ export async function withReverts(
   history: BundleHistory,
   path?: string,
 ): Promise<RolloutState> {
-  const { folder } = reading.signing.checkout.repository;
+  const { repository } = reading.signing.checkout;
+  const { folder } = repository;
   const named = await withNamedVersions(reading, rollout);
   const tracked = trackRollout(named, history, path);
-  const since = await lastJob(folder, tracked);
-  const own = path === undefined ? null : await revertsSince({ folder, path, treeish: since });
+  const since = await lastJob(repository, tracked);
+  const own =
+    path === undefined || since === repository.commit ? null : await revertsSince({ folder, path, treeish: since });
   const lost = await lostFolderOf(folder, tracked);
   const isReverted =
     lost !== null && (await revertsSince({ folder, path: lost, treeish: tracked.present.commit })) === "all";
@@ -56,9 +60,13 @@ export async function withReverts(
 }
 
 /** A merge that `apply` has put on the list is dealt with, like one that has changed the file. */
-function lastJob(folder: string, { name, present: { commit } }: TrackedRollout): Promise<string> {
+async function lastJob(
+  { folder, commit: head }: Repository,
+  { name, present: { commit } }: TrackedRollout,
+): Promise<string> {
+  if (commit === head) return commit;
   const search = ["rev-list", "-1", "--first-parent", `${commit}..HEAD`, "--", waitingPath(name)];
-  return remembered([folder, ...search], async () => (await gitText(folder, search)) || commit);
+  return await remembered([folder, ...search], async () => (await gitText(folder, search)) || commit);
 }
 
 async function lostFolderOf(folder: string, { name, present }: TrackedRollout): Promise<string | null> {
@@ -76,27 +84,35 @@ async function precedesApply(folder: string, deleted: string): Promise<boolean> 
   return (await gitText(folder, ["rev-list", "-1", `--grep=^${APPLY_TRAILER}$`, revert])) === "";
 }
 
-/** Adds what depends on the folder's content. With `isEdited`, some of it is not committed yet. */
+/** Adds what depends on the folder's content. With `isEditedByOptions`, the command edits it. */
 export async function withMerges(
   reading: Reading,
   rollout: RolloutState,
   build: FolderBuild,
-  { history, isEdited }: { history: BundleHistory; isEdited: boolean },
+  { history, isEditedByOptions = false }: { history: BundleHistory; isEditedByOptions?: boolean },
 ): Promise<RolloutState> {
   const { draft } = build;
   const tracked = trackRollout(rollout, history, draft.path);
   const { past, present } = tracked;
   const isNew = present.commit === UNCOMMITTED;
   const merges = await mergesSince(reading, draft.paths, isNew ? undefined : present.commit);
-  const newMerges = await mergesSince(reading, draft.paths, await lastJob(draft.folder, tracked));
-  const left = isEdited || past.reverts !== null ? undefined : leftVersion(build, tracked);
+  const newMerges = await mergesSince(
+    reading,
+    draft.paths,
+    await lastJob(reading.signing.checkout.repository, tracked),
+  );
+  const left = past.reverts === null ? leftVersion(build, tracked) : undefined;
+  // An edit that is not committed yet matters only to content that goes back.
+  const isEdited =
+    (past.reverts !== null || left !== undefined) &&
+    (isEditedByOptions || (await changedSources(reading.signing.checkout, draft)).length > 0);
   const uneditedSince: string[] = [];
-  for (const { version, commit } of left === undefined ? [] : [present, left]) {
+  for (const { version, commit } of left === undefined || isEdited ? [] : [present, left]) {
     if ((await changeSince({ ...draft, treeish: commit })) !== "none") break;
     uneditedSince.push(version);
   }
   // A pull request is merged after this plan, whenever its commits were made.
-  const isMerged = !isEdited && reading.changed.size === 0;
+  const isMerged = reading.request.command === "apply" && reading.changed.size === 0;
   const more = {
     reverts: isEdited && past.reverts !== null ? "some" : past.reverts,
     merges: merges.map(({ commit }) => commit),

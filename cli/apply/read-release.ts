@@ -2,7 +2,6 @@
 
 import { NOTHING_WAITS } from "../../shared/promotion/waiting-file.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
-import { changedSources } from "../checkout/draft.ts";
 import { halfSigned } from "../checkout/half-signed.ts";
 import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
 import { readHistory } from "../git/bundle-history.ts";
@@ -32,11 +31,12 @@ export async function readRelease(
   const built = await buildFolder(reading, files, request);
   const { name, draft, source } = built;
   const history = await readHistory(repository, name);
-  const isEdited = await hasEdits(reading, built, request);
+  const { images, charts = [], refs = [], remove } = request;
+  const isEditedByOptions = draft.edits.size > 0 && (remove === true || [images, charts, refs].flat().length > 0);
   const own: RolloutState[] = [];
   for (const rollout of built.rollouts) {
     const reverted = await withReverts(reading, await asOnMain(reading, files, built, rollout), history, draft.path);
-    own.push(await withMerges(reading, reverted, built, { history, isEdited }));
+    own.push(await withMerges(reading, reverted, built, { history, isEditedByOptions }));
   }
   const build = await withSourceFacts(reading, built, own);
   const names = own.map((rollout) => rollout.name);
@@ -94,13 +94,6 @@ async function digestsAfterRevert(reading: Reading, files: FleetFiles, path: str
     tracked.push(trackRollout(await withReverts(reading, onMain, history, path), history, path));
   }
   return earlierDigests(tracked, history);
-}
-
-/** Returns true if the person changes the sources with this command, or has not committed them. */
-async function hasEdits({ signing }: Reading, { draft }: BuiltRelease, request: ReleaseRequest): Promise<boolean> {
-  const { images, charts = [], refs = [], remove } = request;
-  const asksForEdits = remove === true || [images, charts, refs].flat().length > 0;
-  return (asksForEdits && draft.edits.size > 0) || (await changedSources(signing.checkout, draft)).length > 0;
 }
 
 /** The hub knows the version on `main`, whatever the work tree or an unpushed commit says. */
