@@ -15,9 +15,13 @@ const NO_CONTENT = ["version", "epoch", "seq", "prev", "createdAt", "source", "f
 export function checkRevertedChanges(version: VersionToCheck): Findings {
   const { after, baseline } = version;
   const { name, version: number } = after.manifest;
-  const ofStops = baseline.stops.flatMap((stop): Harm[] => {
-    const kept = keptChanges(after, stop, baseline.stable);
-    if (kept.length === 0) return [];
+  const newestFirst = baseline.stops.toSorted((a, b) => b.stopped.manifest.seq - a.stopped.manifest.seq);
+  const keptOf = newestFirst.map((stop) => keptChanges(after, stop, baseline.stable));
+  const ofStops = newestFirst.flatMap((stop, index): Harm[] => {
+    const kept = keptOf[index] ?? [];
+    // Versions that were reverted together share their changes, and people are asked only once.
+    const asked = new Set(keptOf.slice(0, index).flat());
+    if (kept.every((change) => asked.has(change))) return [];
     const subject = stop.stopped.manifest.version;
     const what = equalJson(after.manifest, stop.stopped.manifest, NO_CONTENT)
       ? `has the content of ${subject}, which was reverted or aborted`

@@ -290,8 +290,14 @@ test("while the window is closed, each way back works as the plan advises it", L
   const undone = await ship(host.revert(bad.commit));
   expect(await texts(name)).toEqual(["good a", "good b"]);
 
-  // The revert of that revert waits for the window, which is no difference to the scheduled job.
-  await revert(undone.commit);
+  // The revert of that revert needs a person's consent. It then waits for the window, which is no
+  // difference to the scheduled job.
+  const source = `bundles/${name}/bundle.yaml`;
+  const again = host.revert(undone.commit);
+  expect((await host.check(again)).text).toContain("--accept reverted:1.4.3");
+  host.merge(again);
+  host.merge(host.open((clone) => clone.write(source, `${clone.read(source)}accept: [reverted:1.4.3]\n`)));
+  await apply();
   await waitFor(async () => expect(await lastRun(name)).toMatchObject({ version: "1.4.4" }), SLOWLY);
   expect([(await scheduledJob()).code, await texts(name)]).toEqual([0, ["good a", "good b"]]);
 
@@ -306,9 +312,9 @@ test("while the window is closed, each way back works as the plan advises it", L
   await untilTexts(name, "fine a", "fine b");
 
   // The rollback has taken back the new default too, so a person must say that it may return.
-  expect((await host.check(host.open(setText(name, "best")))).text).toContain("--accept reverted:1.4.8");
-  const source = `bundles/${name}/bundle.yaml`;
-  host.merge(host.open((clone) => clone.write(source, `${clone.read(source)}accept: [reverted:1.4.8]\n`)));
+  const refusal = (await host.check(host.open(setText(name, "best")))).text;
+  expect(refusal.match(/(?<=--accept )[\w:.]+/g)).toEqual(["reverted:1.4.8"]);
+  host.merge(host.open((clone) => clone.edit(source, "reverted:1.4.3", "reverted:1.4.8")));
   await shipNow("best");
 
   // The floor of this version leaves only the emergency lane.
