@@ -150,13 +150,10 @@ export class DrawnMonth {
 
   /** Gives the folder what production runs, as `skerry bundle revert` does. */
   async #restore(): Promise<void> {
-    const runs = this.#oracle.scene.sites.at(-2)?.ran.at(-1) ?? [];
-    const past =
-      this.#past.findLast(
-        (each) =>
-          marksOf(each).every((mark) => runs.includes(mark)) &&
-          runs.every((mark) => !mark.startsWith("m") || marksOf(each).includes(mark)),
-      ) ?? FIRST_SETTINGS;
+    // Only the last site ever goes offline.
+    const marks = this.#oracle.scene.sites.at(-2)?.ran.at(-1) ?? [];
+    const content = marks.filter((mark) => mark.startsWith("m")).join();
+    const past = this.#past.findLast((each) => marksOf(each).join() === content) ?? FIRST_SETTINGS;
     const keys = Object.keys({ ...past, ...this.#settings }).filter(
       (key) => key !== "accept" && past[key] !== this.#settings[key],
     );
@@ -164,7 +161,7 @@ export class DrawnMonth {
     await this.#merge({ commits: [change], message: this.#random.pick([PLAIN, ...REVERTS]) });
   }
 
-  /** Gives a setting the value of the sites that are furthest behind, together with another change. */
+  /** Gives a setting its last value back, together with another change. */
   async #fix(): Promise<void> {
     const random = this.#random;
     const key = random.pick(["vat", "image"]);
@@ -191,7 +188,7 @@ export class DrawnMonth {
       return { message, files: editOfSettings(before, settings, this.#rollouts, this.#stage) };
     });
     const all = lane === undefined ? edits : [this.#rolloutEdit([lane], "lane", "emergency"), ...edits];
-    // The first commit decides, so that the plans for all messages have the same commits.
+    // This is not drawn, so that the plans for all messages have the same commits.
     const isSquashed = this.#marks % 2 === 0;
     return isSquashed ? [{ message, files: new Map(all.flatMap(({ files }) => [...files])) }] : all;
   }
@@ -355,6 +352,7 @@ export class DrawnMonth {
     const plan = await this.#stage.plan([edit], {});
     this.#note("plan", plan);
     const step = stepsIn(plan).find(({ starts }) => starts.includes(rollout));
+    // The plan may also refuse the folder, which does not hold up a rollback that it announces.
     if (waiting === undefined && step?.version !== version) oracle.checkRollbackPasses(plan, version);
     if (isRefused(plan)) return;
     const before = oracle.scene;
@@ -372,11 +370,9 @@ export class DrawnMonth {
     const output = await this.#stage.release(files, conditions);
     this.#note(conditions.isHubSilent === true ? "release without the hub" : "release", output);
     if (isRefused(output)) return;
-    const isCommitted = [...files].every(([path, text]) =>
-      !path.endsWith("/bundle.yaml")
-        ? (this.#stage.read(path) ?? null) === text
-        : marksIn(this.#stage.read(path) ?? "").join() === marksIn(text ?? "").join(),
-    );
+    // A release that finds nothing new commits nothing.
+    const onMain = marksIn([...files.keys()].map((path) => this.#stage.read(path)).join());
+    const isCommitted = marksOf(change).every((mark) => onMain.includes(mark));
     if (isCommitted) this.#take(change);
     await this.#follow("", before);
   }

@@ -17,8 +17,10 @@ import { readRolloutFiles } from "../../../hub/repository/rollout-file.ts";
 import { availableVerbs } from "../../../hub/rollout/requests/verb-rules.ts";
 import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
 import { rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
+import { courseViews } from "../../../hub/views/runs/promotion-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import type { FilePreview } from "../../../shared/contract/api/file-preview.ts";
+import type { CourseView } from "../../../shared/contract/api/promotion.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { checkedStops } from "../../../shared/promotion/stopped-changes.ts";
 import { isOfApply } from "../../../shared/source/cause-trailer.ts";
@@ -68,6 +70,11 @@ export class HubLink {
     const snapshot = this.#snapshot();
     const { rollouts, runs } = rolloutList(snapshot, { last: 1 });
     return { rollouts, runs, fleet: exportFleet(snapshot, "pos") };
+  }
+
+  /** This is the part of the answer that says whether a version may start, and is cheap to get. */
+  courses(): CourseView[] {
+    return [...courseViews(this.#snapshot()).values()];
   }
 
   preview({ name, text, spec, where }: OpenRollout): FilePreview {

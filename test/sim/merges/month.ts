@@ -105,7 +105,7 @@ export class Month {
   }
 
   async #job(): Promise<void> {
-    await this.#team.job();
+    await this.#team.jobIfNeeded();
     const { content } = this.#team.presentOf("pos");
     for (const { fix } of this.#harms)
       if (fix?.change !== undefined && content.includes(fix.change)) fix.startedAt ??= this.#fleet.now;

@@ -147,7 +147,8 @@ export class Oracle {
       let had = before.sites[index]?.ran.at(-1) ?? [];
       for (const has of ran) {
         this.#checkArrival(id, rollout, had, has);
-        had = has;
+        // A site that gives up a crashing version returns to what it has had.
+        had = has.some((mark) => this.#crashes.has(mark)) ? [...had, ...has] : has;
       }
     }
   }

@@ -32,6 +32,7 @@ export class Team {
   #settings = FIRST_SETTINGS;
   #merges = 0;
   #lastJob: Planned | undefined;
+  #lastSituation = "";
 
   /** The fleet must have completed the first version of `pos` in these rollouts. */
   constructor(fleet: ModelFleet, shape: Shape) {
@@ -91,6 +92,14 @@ export class Team {
     if (errorsOf(this.#lastJob) !== "") throw new Error(`a harmless change is refused: ${errorsOf(this.#lastJob)}`);
     this.#noteVersions();
     await this.#pipeline.link.poll();
+  }
+
+  /** Most hourly jobs find what the last one has found, and planning them all would take minutes. */
+  async jobIfNeeded(): Promise<void> {
+    const { repository, link } = this.#pipeline;
+    const situation = JSON.stringify([repository.head.id, link.courses()]);
+    if (situation !== this.#lastSituation) await this.job();
+    this.#lastSituation = situation;
   }
 
   /** Returns what the last job has decided about the versions that wait. */
