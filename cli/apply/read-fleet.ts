@@ -118,6 +118,7 @@ async function readHubFor(
     ({ before, record }) => before && !equalJson(before.bundles, record.bundles),
   );
   const fleet = await readExport(reading, abandoned.length > 0 || dropsBundles ? "all" : [...concerned]);
+  const exportedAt = Date.now();
   const files = rollouts.map(({ file }) => file);
   const sites = request.catchesUp ? await attempt(reading, [], () => readSites(reading, files)) : undefined;
   // Without these records, the plan cannot tell what else a run would deliver.
@@ -126,6 +127,7 @@ async function readHubFor(
     rollouts: hub.rollouts,
     runs: knownRuns,
     fleet,
+    exportedAt,
     runningRecords: runningRecords ?? undefined,
     sites: sites ?? undefined,
   };

@@ -194,6 +194,8 @@ export interface HubState {
   runs: readonly RunView[];
   /** This is null if the plan needs no export, or if the hub has not given one. */
   fleet: FleetExport | null;
+  /** This machine's clock showed this time when `fleet` arrived, which may be long after `now`. */
+  exportedAt?: number | undefined;
   /** Holds, by bundle and then by site, the record with which the site runs the bundle. */
   runningRecords?: ReadonlyMap<string, ReadonlyMap<string, SiteRecord>> | undefined;
   /** Only the scheduled job compares each site with `main`. */

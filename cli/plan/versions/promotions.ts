@@ -129,7 +129,8 @@ function precedesTrouble(state: FleetState, { past }: TrackedRollout, troubled: 
   const since = rolloutAtHub(state, troubled)?.course?.troubleSince;
   const hubNow = state.hub?.fleet?.at;
   if (since === undefined || hubNow === undefined || past.mergedAt === null) return false;
-  return state.now - past.mergedAt > Date.parse(hubNow) - Date.parse(since);
+  const ownNow = state.hub?.exportedAt ?? state.now;
+  return ownNow - past.mergedAt > Date.parse(hubNow) - Date.parse(since);
 }
 
 /** Returns true if only the new version accepts the file's `values`, or those of a site. */

@@ -1,5 +1,6 @@
 /** A fix does not wait behind the run that it mends, and a merge from before the trouble is no fix. */
 import { expect, test } from "vitest";
+import { planFleet } from "../../../cli/plan/plan-fleet.ts";
 import { command, dayPasses, job, merge, playStaged, REVERT, release, type Step, ship } from "./scripted-team.ts";
 
 /** The wrong rate has reached one of three shops, and an unrelated merge waits. */
@@ -48,4 +49,13 @@ test("after a cancelled job, an old merge does not replace a run whose sites hav
   const team = await playStaged([ship({ vat: "m1" }), ship({ motto: "m2" }, CANCELLED), breakSites, job()]);
   expect(await team.production()).toMatchObject({ version: "1.1.1", waiting: ["1.1.2"] });
   expect(team.output).toMatch(/1\.1\.2 waits/);
+});
+
+test("a merge from just before a pause is no fix, although the job has built for minutes", async () => {
+  const twoMinutesPass: Step = ({ stage }) => stage.pass(120_000);
+  const steps = [ship({ vat: "m1" }), merge({ motto: "m2" }), twoMinutesPass, command("pause"), twoMinutesPass];
+  const { state, request } = (await playStaged(steps)).stage.pipeline.apply(CANCELLED);
+  const slow = { ...state, now: state.now - 180_000, hub: state.hub && { ...state.hub, exportedAt: state.now } };
+  const texts = planFleet(slow, request).notices.map(({ text }) => text);
+  expect(texts).toContainEqual(expect.stringContaining("1.1.2 does not start by itself"));
 });

@@ -356,6 +356,7 @@ export class DrawnMonth {
     if (waiting === undefined && step?.version !== version) oracle.checkRollbackPasses(plan, version);
     if (isRefused(plan)) return;
     const before = oracle.scene;
+    oracle.wroteVersion(rollout, version, plan);
     await this.#stage.merge([edit]);
     this.#isApplied = false;
     await this.#follow(step?.version === version ? step.text : "", before);

@@ -136,6 +136,14 @@ export class Oracle {
     this.#lanes.set(name, { versions: new Set([...earlier, ...(isForPresent ? [version] : [])]), isOpen: true });
   }
 
+  /** A lane without `laneVersion` is for the version that a person writes beside it. */
+  wroteVersion(name: string, version: string, plan: string): void {
+    const { text } = this.rollout(name);
+    if (!/^lane:/m.test(text) || /^laneVersion:/m.test(text)) return;
+    demand(plan.includes("takes the emergency lane"), "plan", `it does not say that ${name} takes the emergency lane`);
+    this.#lanes.get(name)?.versions.add(version);
+  }
+
   /** Takes the next scene, and checks what has reached the sites since the last one. */
   see(scene: Scene): void {
     const before = this.scene;
