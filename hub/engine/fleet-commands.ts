@@ -118,10 +118,11 @@ function changedRuns(before: ReadonlyMap<string, Run>, state: State, now: number
   return result;
 }
 
-/** `first` is the cause that the run's phase names. */
+/** `first` is the cause that the run's phase names. The answer has the fleet's pauses elsewhere. */
 function describePauses({ id, target }: Run, first: Reason, state: State, now: number): string {
   const blockers = factsOfBundle(target.bundle, state.hubFacts(), now).runs.get(id)?.blockers ?? [];
-  const reasons = [first, ...blockers.filter(isPausing).map(({ reason }) => reason)];
+  const own = blockers.filter(isPausing).filter(({ kind }) => kind !== "fleet" && kind !== "freeze");
+  const reasons = [first, ...own.map(({ reason }) => reason)];
   return [...new Set(reasons.map((reason) => describePause(reason, { partial: true })))].join(", and ");
 }
 

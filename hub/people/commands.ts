@@ -132,7 +132,7 @@ export interface CommandOutcome {
 export interface FleetCommandResult extends CommandOutcome {
   /** The runs that it paused or resumed. */
   runs: string[];
-  /** Runs that stay paused, each with all of its pauses. */
+  /** Runs that stay paused, each with all of its own pauses. */
   left: { run: string; why: string }[];
   /** The freezes that `resume` ended. */
   cancelled?: readonly Freeze[];

@@ -143,7 +143,7 @@ export const fleetVerbAnswer = z.object({
   verb: openEnum(FLEET_VERBS),
   /** Lists the runs that the command paused or resumed. */
   runs: z.array(dnsLabel),
-  /** Lists the runs that stay paused, each with all of its pauses. */
+  /** Lists the runs that stay paused, each with all of its own pauses. */
   left: z.array(z.object({ run: dnsLabel, why: z.string() })),
   /** Lists the freezes that `resume` ended. */
   cancelled: z.optional(z.array(freezeDates)),
