@@ -78,7 +78,9 @@ test.each<[string, Facts, string, Froms?]>([
   ["a fix follows a revert in Git", { isOutrun: true, wentBack: true }, "3"],
   ["a fix is ready when the fleet is resumed", { isOutrun: true, state: "fleet-paused" }, "3"],
   ["late sites wait for the fix of a completed version", { waiting: [3], state: "paused", completed: [1, 2] }, "4"],
-  ["without the hub, any merge may be the fix", { waiting: [3], state: "no answer" }, "4"],
+  ["without the hub, a merge starts if nothing waits", { state: "no answer" }, "3"],
+  ["but it starts nothing that has been waiting", { waiting: [3], state: "no answer" }, "2, and 3 4 wait: no-answer"],
+  ["unless it takes a change back", { waiting: [3], state: "no answer", change: "fix" }, "4"],
   ["written waves never wait", { isOutrun: true, mayWait: false }, "3"],
 
   ["what waits is no fix for a paused run", { ...JOB, state: "paused" }, "2, and 3 4 wait: paused"],
