@@ -44,7 +44,8 @@ describe.each(["http", "oci"] as const)("a chart of a repository (%s)", (kind) =
     const dataAtSite = async (version: string) =>
       JSON.parse((await fleet.ok("bundle", "render", `pos@${version}`, "--site", "s-1"))[0] ?? "").data;
     server.publish("2.0.0", TEMPLATE);
-    expect(await release()).toMatchObject({ code: 0, err: [] });
+    const withoutHub = "not checked: only the hub knows whether the agents can take over existing objects safely";
+    expect(await release()).toMatchObject({ code: 0, err: [withoutHub] });
     expect(Object.values(parse(fleet.pushed("main", "bundles/pos/lock.yaml")).charts)).toEqual([
       { version: "1.0.0", digest },
     ]);
