@@ -8,6 +8,7 @@ import type { BundleManifest } from "../../shared/contract/documents/bundle-mani
 import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { duration } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { compareVersions } from "../../shared/version-order.ts";
 import { followedPaths, isHotfix, SHARED_FILES } from "../build/content/hotfix-files.ts";
 import { sourceAt, sourcePaths } from "../build/content/source-paths.ts";
@@ -111,9 +112,10 @@ async function undo(repository: Repository, { bad, good, target }: Versions): Pr
     const theirs = file.endsWith("/bundle.yaml") && base && earlier ? withLastingKeys(earlier, base) : earlier;
     const merged = await mergeFile({ base, ours, theirs });
     if (merged === "conflict") {
+      const trees = [`${back.commit.slice(0, 12)}:${back.path}`, `${from.slice(0, 12)}:${path}`];
       throw new AppError("busy", "a later commit has changed the same lines, so nothing was taken out", {
         where: file,
-        fix: `edit the files yourself; \`git diff ${back.commit.slice(0, 12)}:${back.path} ${from.slice(0, 12)}:${path}\` shows the reverted change in the bundle's folder`,
+        fix: `edit the files yourself; \`${shellLine("git", "diff", ...trees)}\` shows the reverted change in the bundle's folder`,
       });
     }
     if (merged !== ours) edits.set(file, merged);
