@@ -77,7 +77,7 @@ test("a wider delegation keeps a merged edit of the same list in root.yaml", asy
   const { fleet, host, asAda } = await sites();
   host.merge(host.open((clone) => clone.edit("root.yaml", "[shop]", "[shop, office]")));
   host.merge(host.open((clone) => clone.edit("bundles/pos/manifests/db.yaml", "shop", "bar")));
-  await asAda(["release", "pos", "--delegate"]);
+  await asAda(["release", "pos", "--delegate", "--accept", "missing-value:DB_PASSWORD"]);
   expect(parse(fleet.pushed("main", "root.yaml")).bundles[0].namespaces).toEqual(["shop", "office", "bar"]);
   expect(fleet.pushed("main", "root/2.json")).not.toContain("office");
 });
