@@ -132,8 +132,14 @@ test("the Secrets of the manual need no bundle.yaml: the first release declares 
     await fleet.write(file, text);
   }
   rmSync(join(fleet.folder, "bundles/pos/bundle.yaml"));
+  const names = ["DB_PASSWORD", "REGISTRY_AUTH", "TLS_CERT", "TLS_KEY"];
+  const refusal = await ada.refused(["release", "pos", ...ADA]);
+  for (const name of names) {
+    expect(refusal).toContain(`run \`skerry secret set pos ${name}\``);
+    await ada.ok(["secret", "set", "pos", name, "--random", ...ADA]);
+  }
   await ada.ok(["release", "pos", ...ADA]);
-  expect(fleet.newest().secretVariables?.toSorted()).toEqual(["DB_PASSWORD", "REGISTRY_AUTH", "TLS_CERT", "TLS_KEY"]);
+  expect(fleet.newest().secretVariables?.toSorted()).toEqual(names);
 });
 
 test("a new value names each site once, with the rollout that selects it", async () => {
