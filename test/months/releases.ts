@@ -11,6 +11,8 @@ import { DAY, HOUR, MINUTE } from "./story-clock.ts";
 /** A site keeps its last eight versions, and the hub keeps what sites keep. */
 const WEEKS = 10;
 const VERSIONS = "SELECT version FROM versions";
+/** On a busy machine, a jump can cut a site's link. A run then waits for one of these reasons. */
+const AFTER_LOST_LINK: ReadonlySet<string> = new Set(["suspect", "silent", "quorum", "reconnecting"]);
 
 export async function release({ fleet }: Story, tag: string): Promise<void> {
   const { registry } = fleet.servers;
@@ -42,8 +44,12 @@ spec:
   await fleet.clock.until(async () => expect(await lastRun()).not.toBe(before));
 }
 
-export async function expectPhase({ fleet }: Story, phase: string): Promise<void> {
-  expect((await fleet.view()).runs.at(-1)).toMatchObject({ phase });
+export async function waitForCompletion({ fleet }: Story): Promise<void> {
+  await fleet.clock.until(async () => {
+    const { phase, words, heldBy = [] } = (await fleet.view()).runs.at(-1) ?? {};
+    if (heldBy.some(({ reason }) => AFTER_LOST_LINK.has(reason))) await fleet.clock.jump(10 * MINUTE);
+    expect(phase, words).toBe("completed");
+  });
 }
 
 /** Waits until the cluster runs the tag, and the hub knows that the site has committed it. */
@@ -64,7 +70,7 @@ async function followWaves(story: Story, tag: string): Promise<void> {
   expect(await late.tags()).not.toContain(tag);
   await fleet.clock.until(async () => expect(await late.tags()).toContain(tag), 4 * MINUTE);
   await waitForCommit(story, late, tag);
-  await fleet.clock.until(() => expectPhase(story, "completed"));
+  await waitForCompletion(story);
 }
 
 export async function rollOut(story: Story, tag: string): Promise<void> {

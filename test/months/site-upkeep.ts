@@ -4,7 +4,7 @@ import { join } from "node:path";
 import Sqlite from "better-sqlite3";
 import { expect } from "vitest";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
-import { expectPhase, release, waitForCommit } from "./releases.ts";
+import { release, waitForCommit, waitForCompletion } from "./releases.ts";
 import { DEPLOYMENT } from "./shop.ts";
 import { passTime, type Story } from "./story.ts";
 import { HOUR, MINUTE } from "./story-clock.ts";
@@ -90,6 +90,6 @@ export async function holdEnds(story: Story): Promise<void> {
   expect(await late.tags()).not.toContain("held");
   await fleet.clock.jump(6 * HOUR);
   await waitForCommit(story, late, "held");
-  await fleet.clock.until(() => expectPhase(story, "completed"));
+  await waitForCompletion(story);
   rmSync(join(late.dataDir, "hold"));
 }

@@ -8,6 +8,9 @@ import type { KeyAndCertificate } from "../../shared/tls/certificate.ts";
 import { freePort } from "./free-port.ts";
 import { waitFor } from "./wait.ts";
 
+/** On a busy machine, nodes that start together need more than the usual patience. */
+const CLUSTER_START = { withinMs: 280_000, everyMs: 200 };
+
 /** The folder in which conda-forge's package `rabbitmq-server` is installed; undefined without it. */
 export const rabbitFolder = process.env["SKERRY_RABBITMQ"];
 
@@ -54,7 +57,7 @@ export async function startRabbitCluster(options: RabbitOptions): Promise<Rabbit
     rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
   };
   try {
-    await Promise.all(nodes.map((node) => waitFor(() => answers(node.port))));
+    await Promise.all(nodes.map((node) => waitFor(() => answers(node.port), CLUSTER_START)));
   } catch (error) {
     await stop();
     throw error;
