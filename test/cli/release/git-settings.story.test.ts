@@ -137,7 +137,10 @@ test("--message satisfies a rule for subjects, on this machine and on each branc
   localHook(fleet, "commit-msg", 'head -n 1 "$1" | grep -q "^OPS-[0-9]"');
   hook(fleet.origin, "update", '! git log --format=%s "$3" --not --all | grep -v "^OPS-[0-9]"');
   await fleet.write(TILL, THREE);
-  expect((await fleet.skerry(...RELEASE)).err).toEqual([expect.stringContaining("--message")]);
+  expect((await fleet.skerry(...RELEASE)).err).toEqual([
+    expect.stringMatching(/^not checked: only the hub knows/),
+    expect.stringContaining("--message"),
+  ]);
   await fleet.ok(...RELEASE, "--message", "OPS-1 More tills");
   await fleet.ok("site", "label", "s-1", "ring=shop", "-m", "OPS-2", ...ADA);
   await fleet.ok("root", "rotate", "--from", "root.yaml");

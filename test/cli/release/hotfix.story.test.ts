@@ -20,9 +20,9 @@ spec: { template: { spec: { restartPolicy: Never, containers: [{ name: main, ima
       "bundles/pos/bundle.yaml",
       `${BUNDLE_YAML.replace("1.4.2", version)}floor: previous\nrollouts: [${rollout}]\n`,
     );
-    const { code, out, err } = await fleet.skerry("release", "pos", ...ADA);
+    const { code, err } = await fleet.skerry("release", "pos", ...ADA);
     expect(code, err.join("\n")).toBe(0);
-    return [...out.filter((line) => line.includes("lower version")), ...err.filter((line) => /1\.3\.\d/.test(line))];
+    return err.filter((line) => /1\.3\.\d/.test(line));
   };
   for (const name of ["staging", "production"]) {
     await fleet.write(
@@ -40,7 +40,7 @@ spec: { template: { spec: { restartPolicy: Never, containers: [{ name: main, ima
   expect(await release("staging", "1.2.2")).toEqual([]);
   expect(fleet.newest().version).toBe("1.3.1");
   expect(await release("staging", "1.2.3")).toEqual([
-    "  rollouts/staging.yaml now names the lower version 1.2.3, which reverts 1.3.1",
+    "warning: rollouts/staging.yaml now names the lower version 1.2.3, which reverts 1.3.1",
   ]);
   expect(await release("production", "1.3.2")).toEqual([
     expect.stringContaining("rollouts/production.yaml skips 1.2.3 of rollouts/staging.yaml"),
