@@ -20,7 +20,8 @@ test("`movesTo` annotates each object, also an encrypted Secret, and needs no ne
     "sites/s-0017.yaml": SITE_YAML,
   });
   await fleet.skerry("site", "sign", "sites/s-0017.yaml", "--key", "../ada");
-  expect(await fleet.skerry("bundle", "build", "bundles/pos")).toMatchObject({ code: 0, err: [] });
+  const noReceiver = expect.stringMatching(/^warning: .* to move to the bundle till, which does not have them/);
+  expect(await fleet.skerry("bundle", "build", "bundles/pos")).toMatchObject({ code: 0, err: [noReceiver] });
   const { out, err } = await fleet.skerry("bundle", "render", "pos@1.4.2", "--site", "s-0017");
   expect([err, out.join("\n").match(/skerry.dev\/moves-to"?: ?"?till/g)?.length]).toEqual([[], 3]);
   expect(readFileSync(`${fleet.folder}/.skerry/pos/1.4.2/bundle.json`, "utf8")).not.toMatch(/minAgent|movesTo/);

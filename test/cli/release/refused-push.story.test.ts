@@ -17,7 +17,9 @@ test.each(COMMANDS)("%s %s: a protected main stays as it is, and --branch goes o
   const hook = join(fleet.origin, "hooks/update");
   writeFileSync(hook, '#!/bin/sh\ntest "$1" != refs/heads/main\n', { mode: 0o755 });
   const [refs, main] = [fleet.refs(), fleet.git("rev-parse", "main")];
-  expect((await fleet.skerry(...command, ...ADA)).err).toEqual([expect.stringMatching(/^config: .*--branch NAME$/)]);
+  const { err } = await fleet.skerry(...command, ...ADA);
+  const withoutHub = command[0] === "release" ? [expect.stringMatching(/^not checked: only the hub knows/)] : [];
+  expect(err).toEqual([...withoutHub, expect.stringMatching(/^config: .*--branch NAME$/)]);
   expect([fleet.refs(), fleet.git("rev-parse", "HEAD")]).toEqual([refs, main]);
   await fleet.ok(...command, "--branch", "next", ...ADA);
   expect([fleet.git("branch", "--show-current"), fleet.git("status", "--short")]).toEqual(["next\n", ""]);
