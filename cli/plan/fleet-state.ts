@@ -56,7 +56,7 @@ export interface FleetState extends FleetFiles {
   records: ReadonlyMap<string, RecordState>;
   /** This is null if the hub has not answered. */
   hub: HubState | null;
-  /** These are the newest versions of the bundles that no folder has any more. */
+  /** Has the newest version of each published bundle that has lost its folder. */
   abandoned: readonly BundleManifest[];
   /** These rollouts have a list of waiting versions, but no file. */
   listsWithoutFile: readonly string[];

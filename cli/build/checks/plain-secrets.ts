@@ -10,7 +10,7 @@ import { type Harm, subjectOf } from "../harms.ts";
 const PEM_BLOCK = /-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?=-----(?:END|BEGIN)|$)/gs;
 /** A key inside JSON or a program is known by its first line of base64. */
 const WITH_BASE64 = /^.{0,300}?[A-Za-z0-9+/]{60}/s;
-/** A header on a line of its own begins a key, unless a placeholder such as `$KEY` follows. */
+/** Matches a key as a PEM file has it, but not a template whose next line is like `$KEY`. */
 const AS_FILE = /^[A-Z -]+\r?\n(?!\s*[$<{.])/;
 /** A login, a path or a query may be a secret, as in the address of a webhook. A host is none. */
 const BARE_ADDRESS = /^[a-z][a-z0-9+]*:\/\/[a-z0-9.-]+(?::\d{1,5})?\/?$/;
