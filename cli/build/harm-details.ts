@@ -2,6 +2,7 @@
  * The details of a harm say which difference a person accepts. They leave out what each release
  * changes anyway, because a new image tag or chart version alone is no new difference.
  */
+import { repositoryOf } from "../../shared/images/image-layout.ts";
 import { differences } from "../../shared/kubernetes/json-differences.ts";
 import { isJsonObject, type Json, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { imagesOf } from "../../shared/render/images.ts";
@@ -28,10 +29,6 @@ export function versionRemover(objects: readonly KubeObject[], versions: readonl
 function anyOf(texts: readonly string[]): string {
   const longestFirst = [...new Set(texts)].toSorted((a, b) => b.length - a.length);
   return texts.length === 0 ? "(?!)" : `(?:${longestFirst.map((text) => RegExp.escape(text)).join("|")})`;
-}
-
-export function repositoryOf(image: string): string {
-  return image.replace(/@.*/, "").replace(/:[^/:]*$/, "");
 }
 
 /** Describes what the containers of a workload run. Labels and resources do not change that. */

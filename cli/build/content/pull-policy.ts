@@ -4,6 +4,7 @@
  */
 import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { canonicalJson, equalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { repositoryOf } from "../../../shared/images/image-layout.ts";
 import {
   formatRef,
   isJsonObject,
@@ -17,7 +18,6 @@ import { matchesObject } from "../../../shared/kubernetes/object-selector.ts";
 import { pinnedDigest } from "../../../shared/render/images.ts";
 import { containersOf, podTemplatesOf } from "../../../shared/render/pod-template.ts";
 import type { RenderedFile } from "../../../shared/render/render.ts";
-import { repositoryOf } from "../harm-details.ts";
 import { type Harm, subjectOf } from "../harms.ts";
 import type { ObjectFile } from "./manifests.ts";
 
