@@ -61,14 +61,18 @@ export function unusedName(first: string, used: readonly string[]): string {
 
 /**
  * Returns the versions whose names under `accept` are used up. A rollback leaves the names of the
- * stopped versions in bundle.yaml, although the version in the rollout file did not have them.
+ * stopped versions in bundle.yaml, although the version in the rollout file did not have them. What
+ * people have accepted for another rollout before that rollback does not overrule it either.
  */
 export function versionsWithUsedNames(version: VersionToCheck): BundleManifest[] {
   const { after, baseline } = version;
   const released = lastReleased(version);
   if (released === null) return [];
-  const stopped = [...baseline.stops.map((each) => each.stopped.manifest), ...baseline.earlierStops];
-  return [released.manifest, ...stopped.filter(({ seq }) => released.manifest.seq < seq && seq < after.manifest.seq)];
+  const isBetween = ({ seq }: BundleManifest): boolean => released.manifest.seq < seq && seq < after.manifest.seq;
+  const stopped = [...baseline.stops.map((each) => each.stopped.manifest), ...baseline.earlierStops].filter(isBetween);
+  if (stopped.length === 0) return [released.manifest];
+  const others = baseline.others.map(({ content }) => content.manifest).filter(isBetween);
+  return [released.manifest, ...stopped, ...others];
 }
 
 /** Returns the version before this one, or null if there is none. */

@@ -69,7 +69,7 @@ export interface Baseline {
 
 export interface OtherVersion {
   content: BundleVersion;
-  /** A `waiting` version is published for these rollouts, but no site has it yet. */
+  /** A `waiting` version has completed in one of the rollouts, and waits for its turn in another. */
   standing: "older" | "unfinished" | "stopped" | "waiting";
   /** These selected sites run the version now. */
   sites: readonly string[];

@@ -15,7 +15,7 @@ interface Part {
 export function splitSharedChanges(steps: readonly Step[]): { shared: Step[]; own: Step[] } {
   const parts = steps.flatMap(partsOf);
   const common = groupsOf(parts, ({ lines }) => lines.map(({ text }) => text)).filter((same) =>
-    same.some(({ step }) => step !== same[0].step),
+    same.some(({ step }) => areSideBySide(step, same[0].step)),
   );
   const moved = new Set(common.flat().flatMap(({ lines }) => lines));
   const staying = new Set(parts.flatMap(({ head, lines }) => (lines.some((line) => moved.has(line)) ? [] : head)));
@@ -25,8 +25,7 @@ export function splitSharedChanges(steps: readonly Step[]): { shared: Step[]; ow
     const [same] = fields;
     const count = new Set(same.map(({ step }) => step)).size;
     const isByBundle = new Set(same.map(({ step }) => step.bundle)).size === count;
-    const nameOf = ({ bundle, paths }: Step) =>
-      isByBundle ? bundle : paths.filter((each) => each.startsWith("rollouts/")).join(", ");
+    const nameOf = (step: Step) => (isByBundle ? step.bundle : rolloutFilesOf(step).join(", "));
     return {
       title: `The same change in ${count} ${isByBundle ? "bundles" : "rollouts"}:`,
       changes: [
@@ -43,6 +42,15 @@ export function splitSharedChanges(steps: readonly Step[]): { shared: Step[]; ow
     return { ...step, changes: [...kept, ...weighted("vital", isSplit ? ["and the shared change above"] : [])] };
   });
   return { shared, own };
+}
+
+/** Two versions for one rollout follow each other, so each of them must show what it changes. */
+function areSideBySide(a: Step, b: Step): boolean {
+  return a !== b && !rolloutFilesOf(a).some((file) => b.paths.includes(file));
+}
+
+function rolloutFilesOf({ paths }: Step): string[] {
+  return paths.filter((each) => each.startsWith("rollouts/"));
 }
 
 function partsOf(step: Step): Part[] {

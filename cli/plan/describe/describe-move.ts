@@ -18,7 +18,7 @@ import { type ChangeLine, fieldChanges, formatChange, weighted, yamlLines } from
 import { type FleetState, lastRunOf, type OpenRollout } from "../fleet-state.ts";
 import type { Step } from "../plan.ts";
 import type { Move, MovedRollout, Planning } from "../versions/move.ts";
-import { describeLateSites, isDetour, lateGroups } from "./describe-rollback.ts";
+import { describeLateSites, isPartialRollback } from "./describe-rollback.ts";
 import { type SitesOfRun, sitesOfRun } from "./site-moves.ts";
 
 export function moveTitle(name: string, from: string | undefined, to: string, rollsBack: Step["rollsBack"]): string {
@@ -37,7 +37,7 @@ interface DescribedMove extends SitesOfRun {
 
 export function describeMove(planning: Planning, move: Move, moved: MovedRollout): DescribedMove {
   const { state, runs, plan } = planning;
-  const { rollout, next } = moved;
+  const { rollout, next, starts } = moved;
   const { name, file, spec } = next;
   const { atBase } = rollout;
   const { version, target, paths } = move;
@@ -51,9 +51,9 @@ export function describeMove(planning: Planning, move: Move, moved: MovedRollout
   const schedule = runs.describe(plan, next, target, paths, preview);
   const records = (runs.sites.get(name) ?? []).flatMap((id) => state.records.get(id)?.record ?? []);
   const digests = runs.runningDigests(spec.bundle);
-  const { sites, preface } = sitesOfRun(state, next, { ...move, run, records, digests });
+  const { sites, preface } = sitesOfRun(state, next, { ...move, run, starts, records, digests });
   const late = preview ? describeLateSites(state, preview, move.after, sites) : [];
-  const isPartly = preview && lateGroups(preview, version).some(isDetour);
+  const isPartly = preview && isPartialRollback(preview, version);
   const rollsBack = preview === undefined ? undefined : isPartly ? "partly" : "wholly";
   const changes = [...settingChanges(next, atBase), ...late];
   return { schedule, sites, preface: [...laneLines(moved), ...preface], changes, rollsBack };

@@ -18,8 +18,14 @@ export function lateGroups({ groups }: FilePreview, version: string): FilePrevie
 }
 
 /** Returns true if the revert itself leaves these sites with another version than the file's. */
-export function isDetour({ moves, why }: FilePreview["groups"][number]): boolean {
+function isDetour({ moves, why }: FilePreview["groups"][number]): boolean {
   return moves || why !== null;
+}
+
+/** A few sites are always behind, so those count only if no site gets the version at once. */
+export function isPartialRollback(preview: FilePreview, version: string): boolean {
+  const late = lateGroups(preview, version);
+  return late.some(isDetour) || (late.length > 0 && late.length === preview.groups.length);
 }
 
 /** Says what these sites run until they get the file's version, and how that differs from it. */

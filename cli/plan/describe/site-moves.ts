@@ -23,6 +23,8 @@ interface PlannedRun {
   after: BundleVersion;
   /** This is the rollout's last run, if the hub has one. */
   run: RunView | undefined;
+  /** Is false if the version waits until that run has finished. */
+  starts: boolean;
   records: readonly SiteRecord[];
   /** Maps the ids of sites to the short digests of the versions that they run. */
   digests: ReadonlyMap<string, string>;
@@ -42,7 +44,7 @@ export interface SitesOfRun {
 export function sitesOfRun(
   state: FleetFiles,
   { name, file, spec }: OpenRollout,
-  { before, after, run, records, digests }: PlannedRun,
+  { before, after, run, starts, records, digests }: PlannedRun,
 ): SitesOfRun {
   const files = filesAtBase(state, spec.bundle, file);
   const history = historyOf(state, spec.bundle);
@@ -66,14 +68,15 @@ export function sitesOfRun(
       after: { version: after, record, values: spec.values ?? {} },
     });
   }
-  const replaces = run === undefined || run.phase === "completed" ? "" : `, and this replaces the run ${run.id}`;
-  const starts = [...Map.groupBy(sites, (site) => site.before.version?.manifest.version)].flatMap(([version, same]) =>
+  const isReplaced = starts && run !== undefined && run.phase !== "completed";
+  const replaces = isReplaced ? `, and this replaces the run ${run.id}` : "";
+  const bases = [...Map.groupBy(sites, (site) => site.before.version?.manifest.version)].flatMap(([version, same]) =>
     [undefined, before?.manifest.version, after.manifest.version].includes(version)
       ? []
       : `${name} has ${version} at ${same.length} of ${formatCount(sites.length, "site")}${replaces}. These sites get all changes since ${version}`,
   );
   const behind = late.length === 0 ? [] : [`another version runs at ${someOf(late.toSorted())}, where more may change`];
-  return { sites, preface: weighted("vital", [...starts, ...behind, ...pendingValues(name, run)]) };
+  return { sites, preface: weighted("vital", [...bases, ...behind, ...pendingValues(name, run)]) };
 }
 
 /** The diff shows each site with its newest record, which it may not run yet. */

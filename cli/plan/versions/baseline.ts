@@ -103,7 +103,8 @@ export function baselineOf(state: FleetState, subject: Subject): Baseline {
     if (stops.has(version)) return "stopped";
     const isCompleted = rollouts.some(({ name }) => rolloutAtHub(state, name)?.course?.completed.includes(version));
     const isNewer = (findPublished(history, version)?.manifest.seq ?? 0) > (stable?.manifest.seq ?? 0);
-    return isNewer && !isCompleted ? "unfinished" : "older";
+    if (isNewer && !isCompleted) return "unfinished";
+    return waiting.includes(version) ? "waiting" : "older";
   };
   const others = [...new Set([...running.keys(), ...stables, ...coming, ...waiting])]
     .filter((version) => isKnown(version) && version !== stable?.manifest.version)

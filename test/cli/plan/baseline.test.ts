@@ -1,6 +1,17 @@
 /** The checks and the plan start from what the sites run. */
 import { expect, test } from "vitest";
-import { accept, command, dayPasses, plan, play, type Step, setOnline, ship } from "./scripted-team.ts";
+import {
+  accept,
+  command,
+  dayPasses,
+  plan,
+  play,
+  playStaged,
+  REVERT,
+  type Step,
+  setOnline,
+  ship,
+} from "./scripted-team.ts";
 
 test.each<[string, Step[], string[]]>([
   [
@@ -44,4 +55,17 @@ test("after a revert, the plan shows what changes at the sites, and what changes
   const { output } = await play([ship({ vat: "m1" }), command("revert"), plan({ vat: "first", timeout: "m2" })]);
   expect(output).toMatch(/pos has 1\.1\.0 at 4 of 4 sites.*"first" -> "m2"/s);
   expect(output).toMatch(/compared with 1\.1\.1, which Git names:.*\/data\/vat: "m1" -> "first"/s);
+});
+
+test("a version that waits does not claim to replace the run", async () => {
+  const { output } = await playStaged([ship({ vat: "m1" }), plan({ motto: "m2" })]);
+  expect(output).toContain("pos: not yet");
+  expect(output).not.toContain("replaces the run pos-");
+});
+
+test("a rollback to a version that no site of the rollout has had does not claim to skip the waves", async () => {
+  const unfinished = [setOnline("s-0", false), ship({ vat: "m1" }), ship({ motto: "m2" }, { message: REVERT })];
+  const { output } = await playStaged([...unfinished, plan({ motto: "first" }, { message: REVERT })]);
+  expect(output).toMatch(/ROLLBACK of pos 1\.1\.2 -> 1\.1\.1$/m);
+  expect(output).not.toContain("which skips waves");
 });

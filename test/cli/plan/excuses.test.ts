@@ -4,6 +4,7 @@ import {
   accept,
   command,
   dayPasses,
+  merge,
   play,
   playStaged,
   REVERT,
@@ -11,7 +12,7 @@ import {
   SILENT,
   type Step,
   ship,
-  writeIntoStaging,
+  writeVersion,
 } from "./scripted-team.ts";
 
 /** All sites have moved to another claim, which a person has accepted. */
@@ -71,9 +72,25 @@ describe.each([
 
   test("production may return to the content that staging has gone back to", async () => {
     const failing = [ship({ image: "m1-crash" }), ship({ timeout: "m2" }, SILENT)];
-    const team = await playStaged([...failing, writeIntoStaging("1.1.1"), ship({ timeout: "first" }, marked)]);
+    const team = await playStaged([...failing, writeVersion("staging", "1.1.1"), ship({ timeout: "first" }, marked)]);
     expect(team.output).not.toContain("error:");
   });
+});
+
+test("what was accepted for staging does not overrule a later rollback of production", async () => {
+  const stoppedInStaging = [ship({ vat: "m1" }), dayPasses, writeVersion("staging", "1.1.0"), dayPasses];
+  const acceptedThere = [ship({ motto: "m2" }), merge({ motto: "first" }), accept, dayPasses];
+  const stoppedInProduction = [writeVersion("pos", "1.1.0"), dayPasses];
+  const team = await playStaged([
+    ...stoppedInStaging,
+    ...acceptedThere,
+    ...stoppedInProduction,
+    ship({ timeout: "m3" }),
+  ]);
+  expect(team.refusals()).toEqual(["reverted"]);
+  await accept(team);
+  await dayPasses(team);
+  expect(await team.sitesWith("m3")).toBe(4);
 });
 
 test("a lower number turns no check off", async () => {

@@ -122,11 +122,11 @@ export const accept: Step = async (team) => {
   await job()(team);
 };
 
-export function writeIntoStaging(version: string): Step {
+export function writeVersion(rollout: string, version: string): Step {
   return async ({ stage }) => {
-    const file = rolloutPath("staging");
+    const file = rolloutPath(rollout);
     const files = new Map([[file, withLine(stage.read(file) ?? "", "version", version)]]);
-    await stage.merge([{ message: `Give staging ${version}`, files }]);
+    await stage.merge([{ message: `Give ${rollout} ${version}`, files }]);
   };
 }
 

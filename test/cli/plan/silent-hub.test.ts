@@ -12,7 +12,7 @@ import {
   SILENT,
   type Step,
   ship,
-  writeIntoStaging,
+  writeVersion,
 } from "./scripted-team.ts";
 
 const STOPPED = [ship({ vat: "m1" }), dayPasses, command("revert")];
@@ -61,7 +61,7 @@ test("without the hub, a change that staging has reverted is refused, although p
   const team = await playStaged([
     ship({ vat: "m1" }),
     dayPasses,
-    writeIntoStaging("1.1.0"),
+    writeVersion("staging", "1.1.0"),
     ship({ motto: "m2" }, SILENT),
   ]);
   expect(team.refusals()).toEqual(["reverted"]);
