@@ -81,6 +81,11 @@ export function objectsAt(parent: JsonObject, key: string): JsonObject[] {
  */
 const NAMES = new WeakMap<ObjectRef, string>();
 
+/** Names an object without its namespace, which a build may still fill in. */
+export function kindAndNameOf(object: KubeObject): string {
+  return `${groupKindOf(object)} ${object.metadata.name}`;
+}
+
 /** Returns a text such as `apps/v1 Deployment shop/till`, for messages and as a map key. */
 export function formatRef(ref: ObjectRef): string {
   const known = NAMES.get(ref);

@@ -85,6 +85,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "hub/broker/embedded-broker.ts": "port bus: outbox.ts, ack-sender.ts, trust-relay.ts, ask-site.ts",
   "cli/build/images/registry-client.ts": "requests a token, which changes nothing",
   "cli/join/join-files.ts": "each file is written whole, and `join create` goes on with those that exist",
+  "cli/checkout/interrupted-apply.ts": "deletes its own note last; test/cli/apply/interrupted kills the command",
   "cli/sign/newer-in-history.ts": "a note that only saves time, written whole",
   "cli/sign/sign-file.ts": "temporary files for ssh-keygen",
   "cli/sign/signed-files.ts": "the commands that write signed files",

@@ -2,7 +2,7 @@
 import { lstat, readFile } from "node:fs/promises";
 import { join, posix } from "node:path";
 import { AppError, allErrorsIn } from "../../../shared/errors.ts";
-import { groupKindOf } from "../../../shared/kubernetes/kube-object.ts";
+import { kindAndNameOf } from "../../../shared/kubernetes/kube-object.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
 import { type BundleFolder, filesBelow } from "../../git/repository.ts";
 import { gitTextOrNull, runGit } from "../../git/run-git.ts";
@@ -39,7 +39,7 @@ export async function ignoredFileHarms(bundle: BundleFolder, built: readonly Obj
   );
   const inCharts = charts.flatMap((chart) => [...rules.keys()].filter(isLoadedBy(chart, files)));
   const templates = new Set(charts.flatMap((chart) => partsOfChart(chart, files)));
-  const nameOf = ({ object }: ObjectFile): string => `${groupKindOf(object)} ${object.metadata.name}`;
+  const nameOf = ({ object }: ObjectFile): string => kindAndNameOf(object);
   const present = new Set(built.map(nameOf));
   const objectsIn = (path: string): ObjectFile[] => readManifests([{ path, text: String(files.get(path)) }]).files;
   // The decrypted copy of a Secret has no object that the version lacks.

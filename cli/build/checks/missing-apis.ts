@@ -1,4 +1,4 @@
-import { groupKindOf, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { groupKindOf, type KubeObject, kindAndNameOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { PublishedVersion } from "../../git/bundle-history.ts";
 import type { Repository } from "../../git/repository.ts";
 import { type Harm, subjectOf } from "../harms.ts";
@@ -20,11 +20,10 @@ export async function missingApiHarms(
   leftOut: readonly LeftOutObject[],
   published: readonly PublishedVersion[],
 ): Promise<Harm[]> {
-  const nameOf = (object: KubeObject): string => `${groupKindOf(object)} ${object.metadata.name}`;
   const last = leftOut.some(({ isAnswered }) => isAnswered) ? await objectsOf(repository, published.slice(0, 1)) : [];
-  const present = new Set(last.map(nameOf));
+  const present = new Set(last.map(kindAndNameOf));
   return leftOut
-    .filter(({ object, isAnswered }) => !isAnswered || present.has(nameOf(object)))
+    .filter(({ object, isAnswered }) => !isAnswered || present.has(kindAndNameOf(object)))
     .map(({ object, apis, isAnswered, where }) => {
       const own = apis.filter((api) => `${api}/`.startsWith(`${object.apiVersion}/`));
       const list = `list the APIs that the sites have under content.apiVersions, such as ${(own.length > 0 ? own : apis).join(", ")}`;

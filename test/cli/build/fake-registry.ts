@@ -38,9 +38,10 @@ export async function startFakeRegistry(): Promise<FakeRegistry> {
     }
     for (const [name, each] of tags) served.add(`${name.split(":")[0]}:${each}`);
     const [, repository, tag] = /^\/v2\/(.+)\/manifests\/([^/]+)$/.exec(url.pathname) ?? [];
-    // A registry also finds an image by its digest, even after its tag has moved.
-    const digest =
-      tags.get(`${repository}:${tag}`) ?? (tags.size > 0 && served.has(`${repository}:${tag}`) ? tag : undefined);
+    // A registry also finds an image by its digest, even after its tag has moved. These digests are
+    // invented, so this one can say that it has the image, but has no manifest to send.
+    const hasDigest = request.method === "HEAD" && tags.size > 0 && served.has(`${repository}:${tag}`);
+    const digest = tags.get(`${repository}:${tag}`) ?? (hasDigest ? tag : undefined);
     const index = String(request.headers.accept).startsWith("application/vnd.oci.image.index.v1+json");
     response.writeHead(
       digest === undefined || !index ? 404 : 200,

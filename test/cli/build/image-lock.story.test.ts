@@ -32,12 +32,6 @@ const built = async (file: string) => JSON.parse(await readFile(join(fleet.folde
 describe("bundle lock", () => {
   test("writes digests to lock.yaml, and the build uses them without a registry", async () => {
     const image = `${registry.host}/shop/till:1.4.2`;
-    // No manifest has this invented digest, so the registry has none to send.
-    registry.instead = ({ method, headers }, response) => {
-      const asksForManifest = method === "GET" && headers.authorization !== undefined;
-      if (asksForManifest) response.writeHead(404).end();
-      return asksForManifest;
-    };
     expect(await lock()).toEqual({ code: 0, out: [`${image}: (none) -> ${digest("c1")}`], err: [] });
     expect(await readFile(join(fleet.folder, LOCK), "utf8")).toBe(
       `# Written by \`skerry bundle lock\`: the digests that a build puts in place of tags. Commit it.\nkind: BundleLock/v1\nimages:\n  "${image}": ${digest("c1")}\n`,
