@@ -32,11 +32,9 @@ store:
 # Watch live objects, and determine their health.
 observe:
   - ca-bundles.ts
-  - conditions.ts
   - crash-reason.ts
   - describe-cause.ts
   - fingerprint.ts
-  - health.ts
   - helm-error.ts
   - helm-job.ts
   - job-health.ts
@@ -49,8 +47,6 @@ observe:
   - pod-failure.ts
   - pod-health.ts
   - pod-namespaces.ts
-  - pod-problem.ts
-  - pod-status.ts
   - read-cause.ts
   - read-volume-error.ts
 

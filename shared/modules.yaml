@@ -152,6 +152,14 @@ messages:
   - site-operation.ts
   - suspension.ts
 
+# Tell from the status of an object whether it is healthy, and why a Pod does not run.
+health:
+  - conditions.ts
+  - health-workloads.ts
+  - health.ts
+  - pod-problem.ts
+  - pod-status.ts
+
 # HTTP to one server that is not trusted, through a proxy where one is set.
 http:
   - check-server.ts

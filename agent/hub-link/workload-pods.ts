@@ -1,12 +1,12 @@
 import type { SitePod } from "../../shared/contract/messages/site-objects.ts";
 import { AppError } from "../../shared/errors.ts";
+import { currentPodStatus } from "../../shared/health/pod-status.ts";
 import type { DownNode } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import { eachObject } from "../kube/each-object.ts";
 import type { Kube } from "../kube/kube.ts";
 import { workloadOf } from "../observe/observe-pod.ts";
-import { currentPodStatus } from "../observe/pod-status.ts";
 
 /** This must be less than the 20 s that the hub waits for the whole answer. */
 const TIMEOUT_MS = 10_000;

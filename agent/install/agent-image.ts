@@ -1,7 +1,7 @@
+import { podReason } from "../../shared/health/pod-status.ts";
 import { type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
 import type { Kube } from "../kube/kube.ts";
-import { podReason } from "../observe/pod-status.ts";
 import { applyObjects, removeObject } from "./apply-install.ts";
 import { pollUntil } from "./poll.ts";
 

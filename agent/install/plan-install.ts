@@ -5,6 +5,7 @@ import type {
   V1VolumeNodeAffinity,
 } from "@kubernetes/client-node";
 import type { AgentRights } from "../../shared/contract/documents/root.ts";
+import { podStatus } from "../../shared/health/pod-status.ts";
 import type { AsJson, PodSpec } from "../../shared/kubernetes/api-types.ts";
 import {
   formatRef,
@@ -15,7 +16,6 @@ import {
   refOf,
 } from "../../shared/kubernetes/kube-object.ts";
 import type { NetworkVariables } from "../network/network-variables.ts";
-import { podStatus } from "../observe/pod-status.ts";
 import {
   AGENT_NAME,
   type AgentFiles,

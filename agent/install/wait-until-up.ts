@@ -1,8 +1,8 @@
+import { podReason, podStatus } from "../../shared/health/pod-status.ts";
 import { agentDeploymentRef } from "../../shared/kubernetes/agent-deployment.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { readActingLease } from "../features/upgrade/acting-lease.ts";
 import type { Kube } from "../kube/kube.ts";
-import { podReason, podStatus } from "../observe/pod-status.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 import { isOfFirstDeployment, isUp } from "./plan-install.ts";
 import { pollUntil } from "./poll.ts";

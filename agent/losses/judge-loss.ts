@@ -1,4 +1,6 @@
 /** These functions read in the cluster whether something that used to work is lost. */
+
+import { condition, isTrue, numberAt } from "../../shared/health/conditions.ts";
 import {
   formatRef,
   identityOf,
@@ -21,7 +23,6 @@ import {
   selectorOf,
 } from "../../shared/render/losses.ts";
 import { podTemplatesOf } from "../../shared/render/pod-template.ts";
-import { condition, isTrue, numberAt } from "../observe/conditions.ts";
 import { clusterNode, mayRunOn } from "../observe/nodes.ts";
 import { workloadOf } from "../observe/observe-pod.ts";
 import type { PossibleLoss } from "../store/store.ts";

@@ -1,15 +1,5 @@
 import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
-import {
-  type JsonObject,
-  type KubeObject,
-  type ObservedPod,
-  objectAt,
-  objectsAt,
-} from "../../shared/kubernetes/kube-object.ts";
-import { condition, isTrue, numberAt } from "./conditions.ts";
-import { type ContainerExit, crashReason, type Excuse } from "./crash-reason.ts";
-import { isJob, mayWaitFor, type OtherPod } from "./observe-pod.ts";
-import { type RestartingFields, restartingFields } from "./planned-restarts.ts";
+import { condition, isTrue, numberAt } from "../../shared/health/conditions.ts";
 import {
   containerStatuses,
   describeExit,
@@ -17,7 +7,17 @@ import {
   lastExitOf,
   runsForever,
   wasRestartedWithPod,
-} from "./pod-problem.ts";
+} from "../../shared/health/pod-problem.ts";
+import {
+  type JsonObject,
+  type KubeObject,
+  type ObservedPod,
+  objectAt,
+  objectsAt,
+} from "../../shared/kubernetes/kube-object.ts";
+import { type ContainerExit, crashReason, type Excuse } from "./crash-reason.ts";
+import { isJob, mayWaitFor, type OtherPod } from "./observe-pod.ts";
+import { type RestartingFields, restartingFields } from "./planned-restarts.ts";
 
 /** An application that gives up waiting for something usually does so within this time. */
 const SHORT_RUN_MS = 300_000;

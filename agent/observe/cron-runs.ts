@@ -1,3 +1,4 @@
+import { condition, isTrue, numberAt } from "../../shared/health/conditions.ts";
 import {
   formatRef,
   groupKindOf,
@@ -9,7 +10,6 @@ import {
   refOf,
 } from "../../shared/kubernetes/kube-object.ts";
 import { needsOf } from "../../shared/render/losses.ts";
-import { condition, isTrue, numberAt } from "./conditions.ts";
 import type { ForeignPod } from "./foreign-pod.ts";
 import { KindWatch, type WatchDeps, type WatchHandlers } from "./kind-watch.ts";
 import { ownerRefOf, podSpecHash } from "./observe-pod.ts";

@@ -1,3 +1,4 @@
+import { progressing } from "../../shared/health/conditions.ts";
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 import {
   failurePolicyOf,
@@ -22,7 +23,6 @@ import {
 } from "../../shared/kubernetes/kube-object.ts";
 import { isOurApply, managedFieldsEntries } from "../../shared/kubernetes/managed-fields.ts";
 import type { Selection } from "../kube/kube.ts";
-import { progressing } from "./conditions.ts";
 import { errorOfRevision } from "./helm-error.ts";
 
 export const HELM_FAILED = "Helm has failed: ";

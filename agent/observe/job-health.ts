@@ -1,8 +1,8 @@
+import { failed } from "../../shared/health/conditions.ts";
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { formatRef, isJob } from "../../shared/kubernetes/kube-object.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { JobRecord } from "../store/store.ts";
-import { failed } from "./conditions.ts";
 
 /** This annotation records which version started a Job, for a site that has lost its disk. */
 export const STARTED_BY = "skerry.dev/started-by";

@@ -10,6 +10,7 @@ import {
   PRESSURES,
   type SiteFacts,
 } from "../../shared/contract/messages/facts.ts";
+import { condition, isTrue, numberAt } from "../../shared/health/conditions.ts";
 import {
   type Json,
   type JsonObject,
@@ -18,7 +19,6 @@ import {
   objectsAt,
 } from "../../shared/kubernetes/kube-object.ts";
 import type { Validity } from "../kube/kube.ts";
-import { condition, isTrue, numberAt } from "./conditions.ts";
 
 export interface ObservedNode {
   facts: NodeFacts;

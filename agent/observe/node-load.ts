@@ -1,8 +1,8 @@
 /** This file turns a kubelet's statistics into the coarse use of memory and processor. */
 
 import { HIGH_LOAD, LOAD_STEPS, type NodeFacts } from "../../shared/contract/messages/facts.ts";
+import { numberAt } from "../../shared/health/conditions.ts";
 import { type JsonObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
-import { numberAt } from "./conditions.ts";
 
 export type NodeLoad = Pick<NodeFacts, "memoryUsed" | "cpuUsed">;
 

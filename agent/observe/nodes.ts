@@ -1,6 +1,6 @@
+import { condition } from "../../shared/health/conditions.ts";
 import { NO_AGENT_LABEL } from "../../shared/kubernetes/agent-failover.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
-import { condition } from "./conditions.ts";
 import { kubeletOf, type ObservedNode } from "./node-facts.ts";
 
 /**

@@ -1,3 +1,6 @@
+import { condition } from "../../shared/health/conditions.ts";
+import { healthOf, mayLackStatus } from "../../shared/health/health.ts";
+import { hasMissedDeadline } from "../../shared/health/health-workloads.ts";
 import { checksOf, coversRequest, EXEMPTION_CONDITION, isGuard } from "../../shared/kubernetes/admission.ts";
 import { hasForeignData } from "../../shared/kubernetes/foreign-data.ts";
 import { whyDeletionHangs } from "../../shared/kubernetes/hanging-namespace.ts";
@@ -31,10 +34,7 @@ import type { HealthRules } from "../../shared/render/health-rules.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import { caBundlesOf } from "./ca-bundles.ts";
-import { condition } from "./conditions.ts";
 import type { Fingerprinter } from "./fingerprint.ts";
-import { healthOf, mayLackStatus } from "./health.ts";
-import { hasMissedDeadline } from "./health-workloads.ts";
 import { helmFactsOf, helmJobHealth, helmJobOf } from "./helm-job.ts";
 import { mayBeInTheWay } from "./in-the-way.ts";
 import { STARTED_BY } from "./job-health.ts";

@@ -1,5 +1,7 @@
 import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { condition, isTrue, numberAt } from "../../shared/health/conditions.ts";
+import { containerStatuses, isDown, podProblem } from "../../shared/health/pod-problem.ts";
 import {
   formatRef,
   groupKindOf,
@@ -13,9 +15,7 @@ import {
   refOf,
 } from "../../shared/kubernetes/kube-object.ts";
 import type { KindRef } from "../kube/kube.ts";
-import { condition, isTrue, numberAt } from "./conditions.ts";
 import { type SeenExit, summariseCrashes } from "./pod-crashes.ts";
-import { containerStatuses, isDown, podProblem } from "./pod-problem.ts";
 
 /** The `podRevision` of a workload whose Pods are all current. */
 export const EVERY_REVISION = "*";

@@ -5,8 +5,8 @@
  */
 
 import { stringifySorted } from "../../shared/contract/documents/canonical-json.ts";
+import { condition, isTrue } from "../../shared/health/conditions.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
-import { condition, isTrue } from "./conditions.ts";
 
 /** The parts of a container's spec that only a new container can have. */
 export interface RestartingFields {

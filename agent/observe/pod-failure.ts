@@ -1,7 +1,7 @@
+import { numberAt } from "../../shared/health/conditions.ts";
+import { containerStatuses, lastExitOf } from "../../shared/health/pod-problem.ts";
 import { type KubeObject, type ObservedPod, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
-import { numberAt } from "./conditions.ts";
 import type { ContainerExit } from "./crash-reason.ts";
-import { containerStatuses, lastExitOf } from "./pod-problem.ts";
 
 /** Identifies a Pod, also one whose workload is in no bundle. */
 export type SeenPod = Pick<ObservedPod, "ref" | "uid" | "workload" | "createdAt">;

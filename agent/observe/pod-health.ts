@@ -1,3 +1,4 @@
+import { failed, progressing } from "../../shared/health/conditions.ts";
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import {
@@ -9,7 +10,6 @@ import {
 } from "../../shared/kubernetes/kube-object.ts";
 import { NO_ROOM } from "../../shared/kubernetes/pod-room.ts";
 import type { HealthRules } from "../../shared/render/health-rules.ts";
-import { failed, progressing } from "./conditions.ts";
 import { LOOP_ENDS_MS } from "./crash-reason.ts";
 import { awaitedNode } from "./down-nodes.ts";
 import { hasCurrentTemplate, hasPods, isJob } from "./observe-pod.ts";

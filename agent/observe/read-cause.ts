@@ -1,5 +1,6 @@
 import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
+import { containerStatuses, lastExitOf } from "../../shared/health/pod-problem.ts";
 import { type KubeObject, type ObservedPod, objectAt, type PodProblem } from "../../shared/kubernetes/kube-object.ts";
 import { plainText } from "../../shared/plain-text.ts";
 import type { Clock } from "../../shared/ports.ts";
@@ -8,7 +9,6 @@ import { eachObject } from "../kube/each-object.ts";
 import type { Kube } from "../kube/kube.ts";
 import type { FailureCause } from "../store/store.ts";
 import type { Suspect } from "./pod-health.ts";
-import { containerStatuses, lastExitOf } from "./pod-problem.ts";
 
 /** The timeout is short, because the rollback waits until the cause has been read. */
 export const TIMEOUT_MS = 5_000;

@@ -1,5 +1,5 @@
+import { numberAt } from "../../shared/health/conditions.ts";
 import { formatRef, groupKindOf, type ObservedPod, objectAt } from "../../shared/kubernetes/kube-object.ts";
-import { numberAt } from "../observe/conditions.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import type { ObjectContext } from "./object-context.ts";
 import { stageOf } from "./stages.ts";

@@ -1,3 +1,4 @@
+import { condition } from "../../shared/health/conditions.ts";
 import {
   type DownNode,
   type JsonObject,
@@ -6,7 +7,6 @@ import {
   objectsAt,
 } from "../../shared/kubernetes/kube-object.ts";
 import { parseQuantity } from "../../shared/kubernetes/quantity.ts";
-import { condition } from "../observe/conditions.ts";
 import { clusterNode, mayRunOn } from "../observe/nodes.ts";
 
 /** Returns null for a node that is ready. */

@@ -1,7 +1,7 @@
 import { type Check, hubCheckOf } from "../../shared/contract/documents/health-check.ts";
 import { AGENT_NAMESPACE } from "../../shared/contract/documents/root.ts";
 import { durationMs } from "../../shared/contract/documents/schema-types.ts";
-import { progressing } from "../observe/conditions.ts";
+import { progressing } from "../../shared/health/conditions.ts";
 import { summariseHealth } from "../observe/observe-object.ts";
 import type { AgentStore, BundleState } from "../store/store.ts";
 import { isRollingBack, isUpdating } from "../target/bundle-state.ts";

@@ -1,6 +1,6 @@
+import { progressing } from "../../shared/health/conditions.ts";
 import { isGitOpsManager } from "../../shared/kubernetes/manual-edits.ts";
 import type { FieldDifference } from "../apply/differences.ts";
-import { progressing } from "../observe/conditions.ts";
 import { summariseHealth } from "../observe/observe-object.ts";
 import type { Evaluation } from "./evaluate.ts";
 

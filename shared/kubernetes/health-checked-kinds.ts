@@ -5,7 +5,7 @@ export function isCustomKind(apiVersion: string): boolean {
 }
 
 /**
- * The custom kinds that have a health check in `agent/observe/health-custom-kinds.ts`, as
+ * The custom kinds that have a health check in `shared/health/health-custom-kinds.ts`, as
  * `groupKindOf` writes them. A bundle's build points out the custom kinds that have no check.
  */
 export const HEALTH_CHECKED_KINDS = [

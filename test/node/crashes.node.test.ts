@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
-import { condition } from "../../agent/observe/conditions.ts";
+import { condition } from "../../shared/health/conditions.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { CHECKOUT } from "./agent-image.ts";
 import { useShop } from "./shop.ts";

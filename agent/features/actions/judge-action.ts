@@ -1,8 +1,8 @@
 import type { ActionRun } from "../../../shared/contract/messages/action-run.ts";
 import { formatExactDuration } from "../../../shared/format-duration.ts";
+import { condition } from "../../../shared/health/conditions.ts";
+import { containerStatuses, lastExitOf, podProblem } from "../../../shared/health/pod-problem.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
-import { condition } from "../../observe/conditions.ts";
-import { containerStatuses, lastExitOf, podProblem } from "../../observe/pod-problem.ts";
 import type { ActionRunRecord } from "../operations/operation-history.ts";
 
 export type ActionVerdict = Pick<ActionRun, "state" | "exitCode" | "message">;

@@ -1,8 +1,8 @@
 import { AGENT_NAMESPACE } from "../../../shared/contract/documents/root.ts";
+import { condition, isTrue } from "../../../shared/health/conditions.ts";
 import { COPY_NAME } from "../../../shared/kubernetes/agent-failover.ts";
 import { type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import type { Kube } from "../../kube/kube.ts";
-import { condition, isTrue } from "../../observe/conditions.ts";
 
 export interface CopyPod {
   node: string;

@@ -1,7 +1,7 @@
+import { numberAt } from "../../../shared/health/conditions.ts";
 import { type JsonObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import type { Servers } from "../../kube/kube.ts";
-import { numberAt } from "../../observe/conditions.ts";
 import type { DiskSpace } from "../../observe/node-facts.ts";
 import type { ClusterNode } from "../../observe/nodes.ts";
 

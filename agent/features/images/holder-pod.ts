@@ -1,9 +1,9 @@
 import type { V1ConfigMap, V1OwnerReference, V1Pod, V1Volume } from "@kubernetes/client-node";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import { condition } from "../../../shared/health/conditions.ts";
 import { mentionsRateLimit } from "../../../shared/images/rate-limit-text.ts";
 import type { AsJson, Container, PodSpec } from "../../../shared/kubernetes/api-types.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
-import { condition } from "../../observe/conditions.ts";
 import { type ClusterNode, MIRROR_PORT, mayRunOn } from "../../observe/nodes.ts";
 import { holderPrograms } from "./holder-programs.ts";
 import type { RegistryLogin, WorkloadImages } from "./needed-images.ts";

@@ -5,13 +5,13 @@ import {
   MAX_LOGS,
   type SiteLogs,
 } from "../../../shared/contract/messages/site-logs.ts";
+import { containerStatuses } from "../../../shared/health/pod-problem.ts";
 import { formatRef, type ObjectRef, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { plainText } from "../../../shared/plain-text.ts";
 import { BUNDLE_LABEL } from "../../../shared/render/render.ts";
 import { eachObject } from "../../kube/each-object.ts";
 import { type Kube, KubeError, type LogOptions } from "../../kube/kube.ts";
 import { workloadOf } from "../../observe/observe-pod.ts";
-import { containerStatuses } from "../../observe/pod-problem.ts";
 import { type BundleWorkload, type LogSource, selectLogs } from "./select-logs.ts";
 
 type LogKube = Pick<Kube, "get" | "watch" | "readLog">;

@@ -1,11 +1,11 @@
 import type { V1DeploymentSpec } from "@kubernetes/client-node";
+import { healthOf } from "../../../shared/health/health.ts";
 import type { AsJson, Metadata } from "../../../shared/kubernetes/api-types.ts";
 import type { HealthVerdict } from "../../../shared/kubernetes/health.ts";
 import { type KubeObject, type ObjectRef, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { sleep } from "../../../shared/process/sleep.ts";
 import type { Kube } from "../../kube/kube.ts";
-import { healthOf } from "../../observe/health.ts";
 
 /**
  * This manager owns the annotation. So the annotation is not drift, and no later apply of the

@@ -1,7 +1,7 @@
 import { AGENT_NAMESPACE } from "../../../shared/contract/documents/root.ts";
+import { podReason, podStatus } from "../../../shared/health/pod-status.ts";
 import type { Log } from "../../../shared/ports.ts";
 import { type Kube, KubeError } from "../../kube/kube.ts";
-import { podReason, podStatus } from "../../observe/pod-status.ts";
 
 /**
  * This is more than a restart of the node needs, and is reached at the fourth consecutive crash.

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import * as z from "zod/mini";
-import { healthOf } from "../../../agent/observe/health.ts";
 import { healthOfObjects, summariseHealth } from "../../../agent/observe/observe-object.ts";
+import { healthOf } from "../../../shared/health/health.ts";
 import { compileCel } from "../../../shared/kubernetes/cel.ts";
 import type { Json, LiveView } from "../../../shared/kubernetes/kube-object.ts";
 import { readYaml } from "../../../shared/yaml/read-yaml.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { podReason, podStatus } from "../../../agent/observe/pod-status.ts";
+import { podReason, podStatus } from "../../../shared/health/pod-status.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 
 const pod = (status: JsonObject, spec: JsonObject = {}, metadata: JsonObject = {}): KubeObject => ({

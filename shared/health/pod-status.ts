@@ -1,11 +1,5 @@
-import { POD_REASON_MAX_LENGTH, type SitePod } from "../../shared/contract/messages/site-objects.ts";
-import {
-  type DownNode,
-  type JsonObject,
-  type KubeObject,
-  objectAt,
-  objectsAt,
-} from "../../shared/kubernetes/kube-object.ts";
+import { POD_REASON_MAX_LENGTH, type SitePod } from "../contract/messages/site-objects.ts";
+import { type DownNode, type JsonObject, type KubeObject, objectAt, objectsAt } from "../kubernetes/kube-object.ts";
 import { condition, numberAt } from "./conditions.ts";
 import { pod as podHealth, STARTING } from "./health-workloads.ts";
 import { containerStatuses } from "./pod-problem.ts";

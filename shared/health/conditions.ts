@@ -1,5 +1,5 @@
-import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
-import { type JsonObject, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import type { HealthVerdict } from "../kubernetes/health.ts";
+import { type JsonObject, objectsAt } from "../kubernetes/kube-object.ts";
 
 export function progressing(reason: string): HealthVerdict {
   return { health: "progressing", reason };

@@ -1,7 +1,7 @@
-import { formatError } from "../../shared/errors.ts";
-import { type CelProgram, celObject, evaluate } from "../../shared/kubernetes/cel.ts";
-import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
-import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import { formatError } from "../errors.ts";
+import { type CelProgram, celObject, evaluate } from "../kubernetes/cel.ts";
+import { HEALTHY, type HealthVerdict } from "../kubernetes/health.ts";
+import type { KubeObject } from "../kubernetes/kube-object.ts";
 import { progressing } from "./conditions.ts";
 
 /** A report has 200 characters for the rule and the name of the object. */

@@ -4,7 +4,7 @@
  * no longer concerns it. These functions pick the entries that are about the object as it is now.
  */
 
-import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../kubernetes/kube-object.ts";
 import { generationIn } from "./conditions.ts";
 
 /** Returns the entries for the parents that a route of the Gateway API names. */

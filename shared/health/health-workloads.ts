@@ -1,5 +1,5 @@
-import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
-import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import { HEALTHY, type HealthVerdict } from "../kubernetes/health.ts";
+import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../kubernetes/kube-object.ts";
 import { condition, failed, isTrue, numberAt, progressing, withReason } from "./conditions.ts";
 
 /**

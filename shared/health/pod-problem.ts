@@ -1,10 +1,4 @@
-import {
-  type JsonObject,
-  type KubeObject,
-  objectAt,
-  objectsAt,
-  type PodProblem,
-} from "../../shared/kubernetes/kube-object.ts";
+import { type JsonObject, type KubeObject, objectAt, objectsAt, type PodProblem } from "../kubernetes/kube-object.ts";
 import { condition, numberAt } from "./conditions.ts";
 import { STARTING } from "./health-workloads.ts";
 

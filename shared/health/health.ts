@@ -1,8 +1,8 @@
-import type { CelProgram } from "../../shared/kubernetes/cel.ts";
-import { whyDeletionHangs } from "../../shared/kubernetes/hanging-namespace.ts";
-import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
-import { isCustomKind } from "../../shared/kubernetes/health-checked-kinds.ts";
-import { groupKindOf, type JsonObject, type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import type { CelProgram } from "../kubernetes/cel.ts";
+import { whyDeletionHangs } from "../kubernetes/hanging-namespace.ts";
+import { HEALTHY, type HealthVerdict } from "../kubernetes/health.ts";
+import { isCustomKind } from "../kubernetes/health-checked-kinds.ts";
+import { groupKindOf, type JsonObject, type KubeObject, objectAt } from "../kubernetes/kube-object.ts";
 import { celHealth } from "./cel-health.ts";
 import { condition, conditionProblem, failed, generationIn, isTrue, progressing, withReason } from "./conditions.ts";
 import { apiService, claim, definition, namespace, service, signingRequest, volume } from "./health-builtin-kinds.ts";

@@ -1,7 +1,7 @@
-import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
-import type { HealthCheckedKind } from "../../shared/kubernetes/health-checked-kinds.ts";
-import { UNMANAGED } from "../../shared/kubernetes/helm-releases.ts";
-import { type JsonObject, type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import { HEALTHY, type HealthVerdict } from "../kubernetes/health.ts";
+import type { HealthCheckedKind } from "../kubernetes/health-checked-kinds.ts";
+import { UNMANAGED } from "../kubernetes/helm-releases.ts";
+import { type JsonObject, type KubeObject, objectAt } from "../kubernetes/kube-object.ts";
 import { condition, conditionProblem, failed, isTrue, numberAt, progressing, withReason } from "./conditions.ts";
 import { bindingEntries, describeParent, listenerEntries, policyEntries, routeEntries } from "./status-entries.ts";
 
