@@ -106,13 +106,21 @@ const page: BuildOptions = {
   logLevel: "warning",
 };
 
+// Unlike a module, a classic script needs no further file, and runs in every shared worker.
+const pageWorker: BuildOptions = {
+  ...page,
+  entryPoints: ["hub/features/ui/stream-worker.ts"],
+  splitting: false,
+  format: "iife",
+};
+
 const builds = await Promise.all([
   // If the programs were built together, the code that they share would be split into many small
   // files, and each file costs memory and time at the start.
   ...Object.entries({ ...servers, ...cli, ...cleanup, "skerry-git": "shared/source/git-child.ts" }).map(
     ([name, file]) => build({ ...programs, entryPoints: { [name]: file } }),
   ),
-  ...(only === "agent" ? [] : [build(page)]),
+  ...(only === "agent" ? [] : [build(page), build(pageWorker)]),
 ]);
 // npm makes these files executable only once, when it installs the commands from this checkout.
 for (const name of Object.keys({ ...servers, ...cli })) chmodSync(`dist/${name}.js`, 0o755);

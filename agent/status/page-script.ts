@@ -1,7 +1,7 @@
 /**
- * This script writes times in the reader's zone, and replaces the facts every few seconds. The form
- * keeps its unsent text, and the details stay open. While the agent does not answer, the page shows
- * none of its old facts.
+ * This script writes times in the reader's zone, and replaces the facts and the times of a hold
+ * every few seconds. The form keeps its unsent text, and the details stay open. While the agent
+ * does not answer, the page shows none of its old facts.
  */
 export const SCRIPT = `
 const localize = (page) => {
@@ -27,6 +27,8 @@ const refresh = async () => {
       const [shown, fresh] = [document.getElementById(id), page.getElementById(id)];
       if (shown && fresh.innerHTML !== shown.innerHTML) shown.replaceWith(fresh);
     }
+    const [holdText, freshHoldText] = [document, page].map((each) => each.querySelector("#hold + p"));
+    if (holdText && freshHoldText && !holdText.isEqualNode(freshHoldText)) holdText.replaceWith(freshHoldText);
     showSilence(false);
   } catch {
     showSilence(true);

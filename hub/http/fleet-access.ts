@@ -32,7 +32,7 @@ const MAX_VIEWS = 100;
 export class FleetAccess {
   readonly whole: SeenFleet;
   /** Holds the open streams of all ports. */
-  readonly streams = new Set<{ sender: string }>();
+  readonly streams = new Set<{ sender: string; views: number }>();
   private readonly openStreams: (seen: Omit<Whole, "mirror">) => Streams;
   private readonly limited = new Map<string, SeenFleet>();
 

@@ -3,7 +3,6 @@ import { compress } from "hono/compress";
 import { etag } from "hono/etag";
 import { formatError } from "../../shared/errors.ts";
 import { VersionLog } from "../views/bundles/version-log.ts";
-import { pageEvents } from "../views/pages/page-view.ts";
 import { seenBy } from "./auth/auth.ts";
 import { addBrokerAuthRoutes } from "./auth/broker-auth-routes.ts";
 import { GIT_HOOK_PATH, identify } from "./auth/identify.ts";
@@ -22,7 +21,7 @@ import { addMachineRoutes } from "./routes/join-routes.ts";
 import { addMetricsWithoutDatabase, addOpenMetrics, addProtectedMetrics } from "./routes/metrics-route.ts";
 import { MIRROR_PATH, mirrorFile } from "./routes/mirror-files.ts";
 import { addPageRoutes } from "./routes/page-routes.ts";
-import { streamFleet } from "./routes/stream-routes.ts";
+import { addPageStream } from "./routes/stream-routes.ts";
 import { compareVersions } from "./skerry-version.ts";
 import type { StaticFile } from "./static-files.ts";
 
@@ -92,10 +91,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   const parts = { options, access, versionLog: new VersionLog(hub) };
   for (const route of API_ROUTES) route.addTo(app, parts);
   addDocumentRoute(app);
-  app.get("/api/ui/changes", async (context) => {
-    await options.refresh?.();
-    return streamFleet(context, access, ({ pages }) => pages.listen(pageEvents(context.req.query())));
-  });
+  addPageStream(app, parts);
   addPageRoutes(app);
   const hook = new GitHook({ secret: options.hookSecret, now: options.clock.now, onPush: () => hub.pollRepository() });
   app.post(GIT_HOOK_PATH, limitBody(HOOK_MAX_BYTES), (context) => hook.handle(context));

@@ -42,7 +42,12 @@ export async function apiServer(options: ApiOptions): Promise<Api> {
       }),
       status: new FleetStream({ ...shared, openView: () => () => currentStatus(seen), changeOf: statusChange }),
       // Each page finds out for itself whether a new moment changes what it shows.
-      pages: new FleetStream({ ...shared, openView: () => () => new FleetMoment(seen), changeOf: () => ({}) }),
+      pages: new FleetStream({
+        ...shared,
+        openView: () => () => new FleetMoment(seen),
+        changeOf: () => ({}),
+        hasPulse: true,
+      }),
     };
   });
   const plain = createServer({ requireHostHeader: false }, listenerOf(apiRoutes(options, pages, access)));

@@ -9,6 +9,8 @@ export const ACCESS_CHECKS: readonly Check[] = [
       stage.hub.show(rolling(Date.now()));
       const page = await stage.open({}, "sites/s-0005?open=objects-pos");
       await stage.expecting(REFUSED, async () => {
+        // Playwright cannot answer for a shared worker. Without one, the tab has its own stream.
+        await page.addInitScript(() => Reflect.deleteProperty(globalThis, "SharedWorker"));
         await page.route("**/api/ui/changes*", (route) => route.fulfill({ status: 401 }));
         await page.reload();
         await page.getByText("You are signed out").waitFor();

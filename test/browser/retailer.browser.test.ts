@@ -241,8 +241,9 @@ test("new trouble and all that is under way are on the first screen, without the
   await breakAt(fleet.sites.slice(1, 6), "security-camera-recorder", "exited with code 3");
   await page.locator(".health.tone-bad", { hasText: "security-camera-recorder is unhealthy at 5 sites." }).waitFor();
   await expectOnFirstScreen(page.getByText("1 more for 40 d"), page.getByRole("region", { name: "Rollouts" }));
+  // The stream belongs to the shared worker, and not to the page.
   expect(new Set(asked.filter((path) => path.startsWith("/api/") && path !== "/api/ui/names"))).toEqual(
-    new Set(["/api/v1/me", "/api/ui/changes", "/api/v1/timeline"]),
+    new Set(["/api/v1/me", "/api/v1/timeline"]),
   );
   await expectToFit(page, "fleet");
 });

@@ -1,6 +1,8 @@
-import type { Context } from "hono";
+import type { Context, Hono } from "hono";
 import { stream } from "hono/streaming";
-import { type ApiRoute, readRoute } from "../api-route.ts";
+import { formatError } from "../../../shared/errors.ts";
+import { pageEvents } from "../../views/pages/page-view.ts";
+import { type ApiRoute, type RouteParts, readRoute } from "../api-route.ts";
 import { seenBy } from "../auth/auth.ts";
 import type { FleetAccess, SeenFleet } from "../fleet-access.ts";
 import { callerAddress } from "../origin.ts";
@@ -8,9 +10,10 @@ import { problemResponse } from "../problem-response.ts";
 import { compressEvents } from "../stream/compressed-events.ts";
 import type { StreamListener } from "../stream/stream-listener.ts";
 
-/** Each stream needs a socket and a copy of the view. */
+/** Each stream needs a socket and a copy of the view. One with several pages counts for each. */
 const MAX_STREAMS = 200;
 const MAX_STREAMS_PER_SENDER = 50;
+const CLOSE_PAGES = "close pages that are not in use";
 
 const FLEET = readRoute({
   name: "streamFleet",
@@ -41,17 +44,39 @@ const STATUS = readRoute({
 
 export const STREAM_ROUTES: readonly ApiRoute[] = [FLEET, CHANGES, STATUS];
 
-export function streamFleet<View>(
+/** One stream has all pages that a browser shows. Each parameter `page` holds the query of one. */
+export function addPageStream(app: Hono, { options: { refresh, log }, access }: RouteParts): void {
+  app.get("/api/ui/changes", async (context) => {
+    const queries = (context.req.queries("page") ?? []).map((page) => Object.fromEntries(new URLSearchParams(page)));
+    if (queries.length > MAX_STREAMS_PER_SENDER)
+      return problemResponse("busy", `a stream has at most ${MAX_STREAMS_PER_SENDER} pages`, { fix: CLOSE_PAGES });
+    await refresh?.();
+    const events = pageEvents(queries, (error) =>
+      log.error({ error: error instanceof Error ? error.stack : undefined }, formatError(error)),
+    );
+    const listen = ({ pages }: SeenFleet["streams"]) => {
+      // A busy hub updates its pages only every few seconds, but people must see their own action.
+      if (context.req.query("fresh") === "true") pages.refresh();
+      return pages.listen(events);
+    };
+    return streamFleet(context, access, listen, Math.max(1, queries.length));
+  });
+}
+
+function streamFleet<View>(
   context: Context,
   access: FleetAccess,
   listen: (streams: SeenFleet["streams"]) => StreamListener<View>,
+  views = 1,
 ): Response {
-  const slot = { sender: senderOf(context) };
-  const fix = "close pages that are not in use";
-  if ([...access.streams].filter(({ sender }) => sender === slot.sender).length >= MAX_STREAMS_PER_SENDER) {
+  const slot = { sender: senderOf(context), views };
+  const open = [...access.streams];
+  const count = (slots: typeof open): number => slots.reduce((sum, each) => sum + each.views, 0);
+  const fix = CLOSE_PAGES;
+  if (count(open.filter(({ sender }) => sender === slot.sender)) >= MAX_STREAMS_PER_SENDER) {
     return problemResponse("busy", `${slot.sender} has ${MAX_STREAMS_PER_SENDER} streams open`, { fix });
   }
-  if (access.streams.size >= MAX_STREAMS) return problemResponse("busy", `${MAX_STREAMS} streams are open`, { fix });
+  if (count(open) >= MAX_STREAMS) return problemResponse("busy", `${MAX_STREAMS} streams are open`, { fix });
   context.header("content-type", "text/event-stream");
   context.header("cache-control", "no-store");
   // A HEAD response has no body, so nothing would ever end the stream.

@@ -14,6 +14,7 @@ const MAX_SHARE = 0.015;
  * site that has fallen silent.
  */
 const HEARTBEAT_MS = 10_000;
+const PULSE_MS = 2_000;
 
 export interface FleetStreamOptions<View> {
   /**
@@ -24,15 +25,17 @@ export interface FleetStreamOptions<View> {
   /** Returns the data of a `change` event, or null if only the time has changed. */
   changeOf(before: View, after: View): object | null;
   subscribe(onChange: () => void): () => void;
+  /** Sends empty `pulse` events, so that a listener notices within seconds if the hub hangs. */
+  hasPulse?: boolean;
   clock: Pick<Clock, "after" | "monotonic">;
   log: Log;
 }
 
 /**
  * `views` sends the whole view after each change. `changes` sends the whole view once, and then
- * only what changed. A function makes the events of one listener, and returns null to send none.
+ * only what changed. A function makes the events of one listener.
  */
-export type StreamFormat<View> = "views" | "changes" | ((view: View) => { event: string; data: object } | null);
+export type StreamFormat<View> = "views" | "changes" | ((view: View) => { event: string; data: object });
 
 /**
  * Sends the fleet as server-sent events: `fleet` or `change` after a change, and `beat` with the
@@ -52,11 +55,14 @@ export class FleetStream<View extends { now: string }> {
   private spentMs = 0;
   private cancelRefresh: (() => void) | null = null;
   private cancelBeat: () => void = () => {};
+  private cancelPulse: () => void = () => {};
+  private hasFailed = false;
 
   constructor(options: FleetStreamOptions<View>) {
     this.options = options;
     this.unsubscribe = options.subscribe(() => this.refreshSoon());
     this.scheduleHeartbeat();
+    if (options.hasPulse) this.schedulePulse();
   }
 
   get size(): number {
@@ -69,6 +75,7 @@ export class FleetStream<View extends { now: string }> {
       const makeView = this.options.openView();
       this.setLatest(makeView());
       this.makeView = makeView;
+      this.hasFailed = false;
     }
     const listener = new StreamListener<View>(
       (had) => this.eventAfter(had, format),
@@ -88,6 +95,7 @@ export class FleetStream<View extends { now: string }> {
     this.unsubscribe();
     this.cancelRefresh?.();
     this.cancelBeat();
+    this.cancelPulse();
     for (const listener of this.listeners) listener.close();
   }
 
@@ -110,20 +118,30 @@ export class FleetStream<View extends { now: string }> {
     });
   }
 
+  private schedulePulse(): void {
+    this.cancelPulse = this.options.clock.after(PULSE_MS, () => {
+      // A pulse says that the listener's view is up to date.
+      if (!this.hasFailed) for (const listener of this.listeners) listener.pulse();
+      this.schedulePulse();
+    });
+  }
+
   /**
    * Rebuilds the view and returns the hub's time. An error in building a view must not stop the
    * hub.
    */
-  private refresh(): string | null {
+  refresh(): string | null {
     const { makeView, latest } = this;
     if (makeView === null || latest === null) return null;
     try {
       return this.measured(() => {
         const view = makeView();
         if (this.options.changeOf(latest, view) !== null) this.setLatest(view);
+        this.hasFailed = false;
         return view.now;
       });
     } catch (error) {
+      this.hasFailed = true;
       this.options.log.error({ error: error instanceof Error ? error.stack : undefined }, formatError(error));
       return null;
     }
@@ -144,9 +162,9 @@ export class FleetStream<View extends { now: string }> {
       const pieces = this.measured(() => {
         if (typeof format === "string") return this.viewEvent(format === "views" ? null : view);
         const own = format(next.view);
-        return own && this.event(own.event, own.data);
+        return this.event(own.event, own.data);
       });
-      return pieces === null ? { view: next.view, beat, pieces: [] } : { ...next, pieces };
+      return { ...next, pieces };
     }
     return beat === next.beat ? null : { ...next, pieces: this.event("beat", next.beat) };
   }

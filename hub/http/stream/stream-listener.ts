@@ -11,6 +11,8 @@ export interface StreamEvent<View> extends Received<View> {
   pieces: readonly Uint8Array[];
 }
 
+const PULSE = [Buffer.from("event: pulse\ndata:\n\n")];
+
 /**
  * Represents one open stream. A slow listener skips outdated events when it asks for the next one.
  */
@@ -19,6 +21,7 @@ export class StreamListener<View> {
   private readonly onClose: () => void;
   private received: Received<View> = { view: null, beat: null };
   private onWake: (() => void) | null = null;
+  private isPulseDue = false;
   private closed = false;
 
   constructor(eventAfter: (received: Received<View>) => StreamEvent<View> | null, onClose: () => void) {
@@ -31,6 +34,12 @@ export class StreamListener<View> {
     this.onWake?.();
   }
 
+  /** Makes the next event a `pulse`, unless there is news. */
+  pulse(): void {
+    this.isPulseDue = true;
+    this.wake();
+  }
+
   /**
    * Resolves with the next event, or with null once the stream is closed. Only one caller may wait
    * at a time.
@@ -38,11 +47,14 @@ export class StreamListener<View> {
   async next(): Promise<readonly Uint8Array[] | null> {
     while (!this.closed) {
       const event = this.eventAfter(this.received);
+      const { isPulseDue } = this;
+      this.isPulseDue = false;
       if (event !== null) {
         const { pieces, ...received } = event;
         this.received = received;
         return pieces;
       }
+      if (isPulseDue) return PULSE;
       await new Promise<void>((resolve) => (this.onWake = resolve));
       this.onWake = null;
     }

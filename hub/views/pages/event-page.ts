@@ -14,14 +14,17 @@ const EVENTS_PER_READ = 1000;
 const MAX_EVENTS = 100_000;
 const PHRASES = (["reverted", "reverting"] as const).map(eventKindText);
 
-type EventSelection = Partial<Record<"site" | "find" | "kind" | "since" | "until" | "before", string>>;
+/** `hours` selects the last hours, and so moves on while a page is open. */
+type EventSelection = Partial<Record<"site" | "find" | "kind" | "hours" | "since" | "until" | "before", string>>;
 
 /** Counts the matching events of the whole period by kind, and returns one page of them. */
 export async function eventPage(hub: HubPort, query: EventSelection): Promise<EventPage> {
   const { site, kind, find = "" } = query;
-  const [since, until] = [query.since, query.until].map((time) => Date.parse(time ?? "") || undefined);
-  const before = Number(query.before) || undefined;
   const snapshot = hub.read();
+  const [from, until] = [query.since, query.until].map((time) => Date.parse(time ?? "") || undefined);
+  const hours = Number(query.hours);
+  const since = hours > 0 ? snapshot.now - hours * 3_600_000 : from;
+  const before = Number(query.before) || undefined;
   const known = versionsAndRemovals(snapshot);
   const matches = eventFilter(
     find,

@@ -1,4 +1,4 @@
-import { patchBetween } from "../../../shared/contract/api/page-patch.ts";
+import { type PageUpdate, type PageUpdates, patchBetween } from "../../../shared/contract/api/page-patch.ts";
 import type { PageView } from "../../../shared/contract/api/pages.ts";
 import { failuresOfBrokenSite } from "../../../shared/findings/status/entries.ts";
 import { crashViews } from "../failures/crash-views.ts";
@@ -19,17 +19,30 @@ export function pageView(moment: FleetMoment, query: PageQuery): PageView {
   return { ...view, names: moment.namesIn(JSON.stringify(view)), ...mapOf(moment, query) };
 }
 
-/** The returned function gives a page's next event, or null if only the time has changed. */
-export function pageEvents(query: PageQuery): (moment: FleetMoment) => { event: string; data: object } | null {
-  let sent: PageView | undefined;
-  return (moment) => {
-    const [before, view] = [sent, pageView(moment, query)];
-    const { now } = view;
-    sent = view;
-    if (before === undefined) return { event: "page", data: view };
-    const patch = patchBetween({ ...before, now, status: { ...before.status, now } }, view);
-    return patch === undefined ? null : { event: "change", data: { now, patch } };
+/** The returned function gives the next event for all pages that one browser shows. */
+export function pageEvents(
+  queries: readonly PageQuery[],
+  onError: (error: unknown) => void,
+): (moment: FleetMoment) => { event: string; data: PageUpdates } {
+  const sent = new Map<PageQuery, PageView>();
+  const updateOf = (moment: FleetMoment, query: PageQuery): PageUpdate | null => {
+    const before = sent.get(query);
+    try {
+      const view = pageView(moment, query);
+      const { now } = view;
+      sent.set(query, view);
+      if (before === undefined) return { view };
+      return { patch: patchBetween({ ...before, now, status: { ...before.status, now } }, view) };
+    } catch (error) {
+      // One page that fails must not end the stream of the other tabs.
+      onError(error);
+      return null;
+    }
   };
+  return (moment) => ({
+    event: "pages",
+    data: { now: moment.now, updates: queries.map((query) => updateOf(moment, query)) },
+  });
 }
 
 function partOf(moment: FleetMoment, query: PageQuery): Partial<PageView> {

@@ -2,6 +2,15 @@
 
 import { ownValue } from "../../own-value.ts";
 
+/** This is an event of the stream. It has one update for each page, or null if that has failed. */
+export interface PageUpdates {
+  now: string;
+  updates: (PageUpdate | null)[];
+}
+
+/** Without a patch, the view is the same, but the page's other answers may have changed. */
+export type PageUpdate = { view: object } | { patch?: Patch | undefined };
+
 /** A list holds a new value, null deletes a field, and an object patches fields or list items. */
 export type Patch = [unknown] | null | { [key: string]: Patch };
 

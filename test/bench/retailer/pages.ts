@@ -7,16 +7,17 @@ type Page = readonly [stream: string, ...routes: string[]];
 
 /** Lists what the pages ask for, beginning with those of the fleet, the sites and the rollouts. */
 export function pagesOf({ sites }: RunningFleet): Page[] {
-  const [stream, rollout, site] = ["/api/ui/changes", `${BUNDLE}-production`, sites[1]?.id];
+  const stream = (page: string): string => `/api/ui/changes?${new URLSearchParams({ page })}`;
+  const [rollout, site] = [`${BUNDLE}-production`, sites[1]?.id];
   const versions = `/api/v1/bundles/${BUNDLE}?last=20`;
   return [
-    [stream, "/api/v1/timeline"],
-    [`${stream}?part=sites`],
-    [`${stream}?part=rollout&name=${rollout}`, `/api/v1/rollouts/${rollout}?last=11`, versions],
-    [`${stream}?part=applications`],
-    [`${stream}?part=bundle&name=${BUNDLE}`, versions],
-    [`${stream}?part=site&name=${site}`, `/api/v1/sites/${site}`],
-    [stream, "/api/v1/events?limit=100"],
+    [stream(""), "/api/v1/timeline"],
+    [stream("part=sites")],
+    [stream(`part=rollout&name=${rollout}`), `/api/v1/rollouts/${rollout}?last=11`, versions],
+    [stream("part=applications")],
+    [stream(`part=bundle&name=${BUNDLE}`), versions],
+    [stream(`part=site&name=${site}`), `/api/v1/sites/${site}`],
+    [stream(""), "/api/v1/events?limit=100"],
   ];
 }
 

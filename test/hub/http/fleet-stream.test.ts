@@ -4,7 +4,6 @@ import type { StreamListener } from "../../../hub/http/stream/stream-listener.ts
 import { fleetChange } from "../../../hub/views/fleet/fleet-change.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
-import type { Log } from "../../../shared/ports.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { NOW, siteOf, snapshotOf } from "../views/sample.ts";
 import { ScriptedHub } from "./hub.ts";
@@ -38,7 +37,7 @@ function timers() {
 }
 
 /** `costMs`: how long it takes to make a view. */
-function feedOf(hub: ScriptedHub, { log = quiet, costMs = 0 }: { log?: Log; costMs?: number } = {}) {
+function feedOf(hub: ScriptedHub, { log = quiet, costMs = 0, hasPulse = false } = {}) {
   const time = timers();
   const openView = () => () => {
     time.spend(costMs);
@@ -49,6 +48,7 @@ function feedOf(hub: ScriptedHub, { log = quiet, costMs = 0 }: { log?: Log; cost
     feed: new FleetStream({
       changeOf: fleetChange,
       openView,
+      hasPulse,
       subscribe: (onChange) => hub.subscribe(onChange),
       clock: time,
       log,
@@ -70,7 +70,7 @@ async function take(listener: Pick<StreamListener<unknown>, "next">): Promise<Ta
   const text = event.join("");
   const field = (name: string) => new RegExp(`^${name}: (.*)$`, "m").exec(text)?.[1] ?? "";
   expect(text.endsWith("\n\n")).toBe(true);
-  return { id: Number(field("id")), event: field("event"), data: JSON.parse(field("data")) };
+  return { id: Number(field("id")), event: field("event"), data: JSON.parse(field("data") || "{}") };
 }
 
 const shops = Array.from({ length: 1000 }, (_, index) => siteOf(`s-${index}`));
@@ -203,9 +203,38 @@ it("an error while building the view is logged, and the next view is sent", asyn
   expect((await take(listener))?.data.sites).toHaveLength(2);
 });
 
+it("sends a pulse every 2 s without building a view, but none while the view cannot be built", async () => {
+  const hub = new ScriptedHub();
+  const { feed, time } = feedOf(hub, { hasPulse: true });
+  const listener = feed.listen("views");
+  await take(listener);
+  const { read, reads } = hub;
+  time.pass(2_000);
+  expect([(await take(listener))?.event, await take(listener), hub.reads]).toEqual(["pulse", null, reads]);
+  const other = feed.listen("views");
+  await take(other);
+  hub.read = () => expect.unreachable("a bug");
+  hub.show(sites(1));
+  time.pass(4_000);
+  hub.read = read;
+  const next = other.next();
+  time.pass(4_000);
+  expect(String(await next)).toContain("event: fleet");
+});
+
+it("a refresh does not wait for the pause of a busy hub", async () => {
+  const hub = new ScriptedHub();
+  const { feed } = feedOf(hub, { costMs: 120 });
+  await take(feed.listen("views"));
+  hub.show(sites(2));
+  expect((await take(feed.listen("views")))?.data.sites).toHaveLength(0);
+  feed.refresh();
+  expect((await take(feed.listen("views")))?.data.sites).toHaveLength(2);
+});
+
 it("stop ends all streams, timers and subscriptions", async () => {
   const hub = new ScriptedHub();
-  const { feed, time } = feedOf(hub);
+  const { feed, time } = feedOf(hub, { hasPulse: true });
   const listener = feed.listen("views");
   await take(listener);
   hub.show(sites(1));

@@ -15,7 +15,7 @@ const SECRETS = /pos-merger|f0e1a2b|Prepare the takeover/g;
 const DRAFT = "{ kind: Rollout/v1, bundle: BUNDLE, version: 1.0.0, sites: {} }";
 const PAGES = ["map", "sites", "applications", "site&name=s-1", "bundle&name=BUNDLE", "rollout&name=BUNDLE"];
 const UI_PATHS = [
-  ...PAGES.map((part) => `/api/ui/changes?part=${part}`),
+  ...PAGES.map((part) => `/api/ui/changes?page=${encodeURIComponent(`part=${part}`)}`),
   "/api/ui/sites?find=merger",
   "/api/ui/sites.csv",
   "/api/ui/events",
@@ -111,7 +111,7 @@ test.each(["record", "scope"])("no answer names a bundle that the %s keeps from 
   };
   expect(await secretsFor("a")).toEqual({});
   expect(await secretsFor("b")).toMatchObject({
-    "/api/ui/changes?part=applications": expect.arrayContaining(["pos-merger", "Prepare the takeover"]),
+    "/api/ui/changes?page=part%3Dapplications": expect.arrayContaining(["pos-merger", "Prepare the takeover"]),
     "/api/v1/commits?search=takeover": expect.arrayContaining(["f0e1a2b"]),
   });
   const own = await fetch(`${api.url}/api/v1/commits?search=prices`, { headers: { authorization: "Bearer token-a" } });

@@ -73,14 +73,24 @@ test("no page grows with the fleet, and each has the names of its sites", () => 
   expect(pageView(large, { part: "rollout", name: "pos" }).rollout?.run?.notDone.total).toBe(3_000);
 });
 
-test("an open page gets nothing while only time passes, and then only what has changed", () => {
-  const next = pageEvents({ part: "map" });
-  expect(next(shops(300))?.event).toBe("page");
-  expect(next(shops(300, { now: NOW + 5_000 }))).toBeNull();
-  expect(next(shops(300, { now: NOW + 6_000, broken: 4 }))).toHaveProperty("data.patch.map", {
-    "s-3": { state: ["healthy"] },
-    "s-4": { state: ["unhealthy"] },
-  });
+test("open pages get no patch while only time passes, and then only what has changed for each", () => {
+  const next = pageEvents([{ part: "map" }, { part: "site", name: "s-7" }], (error) =>
+    expect.unreachable(String(error)),
+  );
+  expect(next(shops(300)).data.updates).toMatchObject([{ view: { map: {} } }, { view: { site: { id: "s-7" } } }]);
+  expect(next(shops(300, { now: NOW + 5_000 })).data.updates).toEqual([{}, {}]);
+  const [map, site] = next(shops(300, { now: NOW + 6_000, broken: 4 })).data.updates;
+  expect(map).toHaveProperty("patch.map", { "s-3": { state: ["healthy"] }, "s-4": { state: ["unhealthy"] } });
+  expect(Object.keys((site as { patch: object }).patch).toSorted()).toEqual(["names", "status"]);
+});
+
+test("a page that fails does not take the updates from the other pages of its browser", () => {
+  const errors: unknown[] = [];
+  const next = pageEvents([{ part: "sites" }, { part: "map" }], (error) => errors.push(error));
+  const moment = Object.defineProperty(shops(3), "sites", { get: () => expect.unreachable("a bug") });
+  expect(next(moment).data.updates).toMatchObject([null, { view: { map: {} } }]);
+  expect(errors).toHaveLength(1);
+  expect(next(shops(3)).data.updates).toMatchObject([{ view: { sites: { total: 3 } } }, {}]);
 });
 
 test("a page that applies a patch has the value of the hub", async () => {

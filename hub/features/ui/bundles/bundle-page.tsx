@@ -34,10 +34,7 @@ const MAX_ROLLOUTS = 3;
 /** Lists a bundle's versions, who signed them, what they were built from, and where they run. */
 export function BundlePage({ name, crashes, isAtBrokenSite }: { name: string } & NonNullable<PageView["bundle"]>) {
   const showsAll = queryValue("versions") === "all";
-  const { data, refusal } = useHub<BundleDetails>(
-    `/api/v1/bundles/${name}${showsAll ? "" : `?last=${LAST_VERSIONS}`}`,
-    { isLive: true },
-  );
+  const { data, refusal } = useHub<BundleDetails>(`/api/v1/bundles/${name}${showsAll ? "" : `?last=${LAST_VERSIONS}`}`);
   const row = fleetStatus.value?.bundles.find(({ bundle }) => bundle === name);
   const leading = row && leadingStage(row).version;
   const { current = [], older = [] } = Object.groupBy(

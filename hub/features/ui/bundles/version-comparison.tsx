@@ -10,7 +10,7 @@ export function VersionComparison({ details: { bundle, versions } }: { details: 
   const names = versions.flatMap(({ version, published }) => (published === null ? [] : (version ?? [])));
   const [from, to] = [queryValue("base"), queryValue("with") ?? names[0] ?? ""];
   const path = from === null ? null : `/api/v1/bundles/${bundle}/changes?${new URLSearchParams({ from, to })}`;
-  const changes = useHub<RunChanges>(path);
+  const changes = useHub<RunChanges>(path, { follows: "never" });
   if (names.length < 2) return null;
   const choice = (label: string, parameter: string, value: string) => (
     <label>

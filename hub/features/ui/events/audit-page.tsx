@@ -1,6 +1,7 @@
 import type { AuditList } from "../../../../shared/contract/api/people.ts";
 import { auditChanges } from "../../../../shared/texts/audit-text.ts";
 import { formatLogTime } from "../../../../shared/texts/time-text.ts";
+import { AsOf } from "../parts/as-of.tsx";
 import { dayBounds } from "../parts/clock.tsx";
 import { FilterField } from "../parts/filters.tsx";
 import { ListTable } from "../parts/list-table.tsx";
@@ -31,8 +32,9 @@ export function AuditPage() {
   const before = Number(queryValue("before")) || null;
   const filter = useSettled(filterQuery());
   const path = `/api/v1/audit?limit=${PAGE_ROWS}&${filter}${before === null ? "" : `&before=${before}`}`;
-  // A search may read the whole log, so only the newest page without a filter follows the hub.
-  const { data, refusal } = useHub<AuditList>(path, { isLive: before === null && filter === "" });
+  // A search may read the whole log.
+  const answer = useHub<AuditList>(path, { follows: filter === "" ? "closely" : "sparingly" });
+  const { data, refusal } = answer;
   const [entries, update] = useStillRows(path, data?.entries ?? [], ({ number }) => number);
   const csv = (
     <a class="verb small" href={`/api/ui/audit.csv?${filter}`} download>
@@ -51,6 +53,7 @@ export function AuditPage() {
         <FilterField label="Find" name="find" placeholder="action, site, run or reason" />
         <FilterField label="From" name="first" type="date" />
         <FilterField label="To" name="last" type="date" />
+        {filter !== "" && <AsOf {...answer} what="the audit log" />}
       </div>
       {refusal !== null && <Refused refusal={refusal} />}
       {data === null && refusal === null && <Loading what="the audit log" />}

@@ -1,8 +1,8 @@
-import { useMemo } from "preact/hooks";
 import type { EventPage } from "../../../../shared/contract/api/pages.ts";
 import { siteId } from "../../../../shared/contract/documents/schema-types.ts";
 import type { EventKind } from "../../../../shared/contract/messages/event.ts";
 import { eventKindText } from "../../../../shared/texts/labels.ts";
+import { AsOf } from "../parts/as-of.tsx";
 import { dayParameters, Time } from "../parts/clock.tsx";
 import { EVENT_STYLE, EventList } from "../parts/event-list.tsx";
 import { FilterField, SiteChoices, useFoundSites } from "../parts/filters.tsx";
@@ -24,7 +24,7 @@ export function EventsPage() {
   const hours = queryValue("since");
   const day = queryValue("day");
   const before = Number(queryValue("before")) || null;
-  const period = useMemo(() => (day === null ? sinceText(hours) : `&${dayParameters(day) ?? ""}`), [hours, day]);
+  const period = day === null ? hoursText(hours) : `&${dayParameters(day) ?? ""}`;
   const { choices, chosen, refusal: ofSearch } = useFoundSites(site);
   // A site that has left the fleet still has events under its id.
   const id = chosen?.id ?? (choices?.length === 0 && siteId.safeParse(site).success ? site : undefined);
@@ -33,9 +33,9 @@ export function EventsPage() {
     value ? [[name, String(value)]] : [],
   );
   const path = `/api/ui/events?${new URLSearchParams(filter)}${period}`;
-  // A search may read many events, so only the plain list and that of one site follow the hub.
-  const isLive = id !== undefined || (text === "" && kind === null && period === "");
-  const { data, refusal: ofEvents } = useHub<EventPage>(isAmbiguous ? null : path, { isLive });
+  // The hub may read many events to search and count them.
+  const answer = useHub<EventPage>(isAmbiguous ? null : path, { follows: "sparingly" });
+  const { data, refusal: ofEvents } = answer;
   const refusal = ofSearch ?? ofEvents;
   // A restored hub uses the rows of its lost events again.
   const [shown, update] = useStillRows(
@@ -46,7 +46,7 @@ export function EventsPage() {
   const next = update && data?.next != null ? shown.at(-1)?.row : data?.next;
   return (
     <>
-      <PageTitle title="Events" />
+      <PageTitle title="Events" actions={!isAmbiguous && <AsOf {...answer} what="the events" />} />
       <div class="tools">
         <div class="conditions" role="group" aria-label="Filter by kind">
           {KINDS.map((name) => {
@@ -113,11 +113,9 @@ export function EventsPage() {
   );
 }
 
-/** Returns the `since` parameter for the API, or nothing if the page does not offer this value. */
-function sinceText(hours: string | null): string {
-  if (hours === null || !Object.hasOwn(SINCE, hours)) return "";
-  const start = new Date(Date.now() - Number(hours) * 3_600_000);
-  return `&since=${start.toISOString().slice(0, 19)}Z`;
+/** Returns the parameter `hours` for the hub, or nothing if the page does not offer this value. */
+function hoursText(hours: string | null): string {
+  return hours !== null && Object.hasOwn(SINCE, hours) ? `&hours=${hours}` : "";
 }
 
 function KindChip({ name, count, kind }: { name: EventKind; count: number; kind: string | null }) {

@@ -4,6 +4,7 @@ import { formatTimestamp } from "../../../../shared/contract/documents/schema-ty
 import { runHref } from "../../../../shared/findings/status/links.ts";
 import { formatTime } from "../../../../shared/texts/time-text.ts";
 import { lengthText } from "../../../../shared/texts/timeline-text.ts";
+import { AsOf } from "../parts/as-of.tsx";
 import { Section } from "../parts/section.tsx";
 import { SiteChips } from "../parts/site-link.tsx";
 import { Incomplete, Loading, Refused } from "../parts/states.tsx";
@@ -28,11 +29,13 @@ export function Timeline({ status }: { status: StatusView }) {
   const hour = HOUR_MS * Math.round(Date.parse(status.now) / HOUR_MS);
   const reach = 24 * HOUR_MS * (DAYS[range] ?? 0);
   const period = reach === 0 ? "" : `?since=${formatTimestamp(hour - reach)}&until=${formatTimestamp(hour + reach)}`;
-  // The hub reads its database for this, so the page asks once a minute, or when plans change.
+  // The hub reads its database for this, so the page asks at once only when plans change.
   const plans = [status.freezes, status.bundles.map(({ stages }) => stages.flat().map(({ state }) => state))];
-  const { data, refusal } = useHub<TimelineView>(`/api/v1/timeline${period}`, {
-    changed: JSON.stringify([status.now.slice(0, 16), plans]),
+  const answer = useHub<TimelineView>(`/api/v1/timeline${period}`, {
+    follows: "sparingly",
+    changed: JSON.stringify(plans),
   });
+  const { data, refusal } = answer;
   return (
     <Section id="timeline" title="Timeline" tools={<Tabs look="switch" {...RANGE} />}>
       {refusal !== null && <Refused refusal={refusal} />}
@@ -45,6 +48,7 @@ export function Timeline({ status }: { status: StatusView }) {
         </div>
       )}
       <Incomplete what="faults" since={data?.completeSince} />
+      <AsOf {...answer} what="the timeline" />
     </Section>
   );
 }

@@ -60,6 +60,19 @@ export function Time({ at }: { at: string }) {
   );
 }
 
+const SECOND = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
+const HALF_A_DAY_MS = 12 * 3_600_000;
+
+/** Shows a time in ms such as `02:07:31`, or with its date once that could be misread. */
+export function Second({ at }: { at: number }) {
+  const exact = formatTimestamp(at);
+  return (
+    <time dateTime={exact} title={exact}>
+      {now.value - at < HALF_A_DAY_MS ? SECOND.format(at) : minuteText(exact)}
+    </time>
+  );
+}
+
 /** Shows a text such as `12 s ago` that keeps counting, and the exact time on hover. */
 export function TimeAgo({ at }: { at: string }) {
   return (

@@ -6,7 +6,9 @@ import { Loading } from "./states.tsx";
 
 /** Shows what a run changes at the sites that reported this hash. */
 export function DiffView({ rollout, run, hash }: { rollout: string; run: string; hash: string }) {
-  const { data: diff, refusal } = useHub<Diff>(`/api/v1/rollouts/${rollout}/runs/${run}/diffs/${hash}`);
+  const { data: diff, refusal } = useHub<Diff>(`/api/v1/rollouts/${rollout}/runs/${run}/diffs/${hash}`, {
+    follows: "never",
+  });
   if (refusal?.status === 404) {
     return <p class="quiet">Not available yet: the hub requests it from one of these sites. Open it again later.</p>;
   }

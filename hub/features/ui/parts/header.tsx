@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import { type ConnectionState, connection } from "../state/hub-stream.ts";
 import { mayReadAudit, me, signInHref, signOut } from "../state/person.ts";
 import { path } from "../state/router.ts";
+import { Second } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
 
 const PAGES = [
@@ -74,8 +75,11 @@ function ConnectionStatus({ state }: { state: ConnectionState }) {
       {state.kind === "connecting" && "Connecting…"}
       {state.kind === "lost" && (
         <>
-          <Icon name="away" /> No connection to the hub since {new Date(state.since).toLocaleTimeString("en-GB")}. This
-          page shows the state of that time. Reconnecting…
+          <Icon name="away" />
+          <span>
+            No connection to the hub since <Second at={state.since} />. This page shows the state of that time.
+            Reconnecting…
+          </span>
         </>
       )}
       {state.kind === "refused" && "No access"}

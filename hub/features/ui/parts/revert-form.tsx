@@ -32,19 +32,19 @@ export function RevertForm({ revertOf: bundle, to: suggested, close }: RevertReq
   const path = `/api/v1/bundles/${bundle}/revert`;
   const [picked, setTo] = useState(suggested);
   const [done, setDone] = useState<BundleRevertView | null>();
-  const usual = useHub<BundleRevertView>(path, { isLive: true });
+  const usual = useHub<BundleRevertView>(path);
   // The hub's default follows each release, but the target must stay what the person saw first.
   const firstDefault = useRef<string | null>(null);
   firstDefault.current ??= usual.data?.to ?? null;
   const to = picked ?? firstDefault.current ?? undefined;
   const isUsual = to === undefined || to === usual.data?.to;
-  const chosen = useHub<BundleRevertView>(isUsual ? null : `${path}?to=${encodeURIComponent(to)}`, { isLive: true });
+  const chosen = useHub<BundleRevertView>(isUsual ? null : `${path}?to=${encodeURIComponent(to)}`);
   const { data, refusal } = isUsual ? usual : chosen;
   const firstSeen = useRef(new Map<string | undefined, BundleRevertView>());
   if (data !== null && !firstSeen.current.has(picked)) firstSeen.current.set(picked, data);
   const seenVersions = firstSeen.current.get(picked)?.versions ?? [];
   const added = data?.versions.filter((version) => !seenVersions.includes(version)) ?? [];
-  const details = useHub<BundleDetails>(`/api/v1/bundles/${bundle}?last=${MAX_CHOICES}`, { isLive: true }).data;
+  const details = useHub<BundleDetails>(`/api/v1/bundles/${bundle}?last=${MAX_CHOICES}`).data;
   const earlier = details?.versions.filter(isRevertTarget) ?? [];
   const title = `Revert ${bundle}`;
   if (done !== undefined) return <Result {...{ title, close }} text={<Outcome view={done} />} />;

@@ -26,6 +26,7 @@ import { siteName } from "../state/site-names.ts";
 import { ActionForm, type ActionRequest } from "./action-form.tsx";
 import { BehindList } from "./behind.tsx";
 import { hubNow } from "./clock.tsx";
+import { HubSilence } from "./hub-silence.tsx";
 import type { Trouble } from "./known-form.tsx";
 import { KnownForm } from "./known-form.tsx";
 import { RevertForm, type RevertRequest } from "./revert-form.tsx";
@@ -43,6 +44,7 @@ type VerbRequest =
   | RevertRequest
   | { trouble: Trouble }
   | { refusal: Refusal }
+  | { isLoading: true }
   | { recordsOf: RunView }
   | { sites: readonly string[]; siteVerb: SiteVerb }
   | { revertAt: string; bundle: string; to: string }
@@ -67,9 +69,21 @@ export function openRunVerb(page: RunPage, verb: Verb): void {
 
 /** A card only names its run, so the run is loaded first. */
 export async function openStep({ rollout, id }: Pick<RunView, "rollout" | "id">, verb: Verb): Promise<void> {
-  const { data, refusal } = await askHub<RunPage>(`/api/ui/rollouts/${rollout}/runs/${id}`);
-  if (data !== null) openRunVerb(data, verb);
-  else if (refusal !== null) open({ refusal });
+  const page = await loadInDialog<RunPage>(`/api/ui/rollouts/${rollout}/runs/${id}`);
+  if (page !== null) openRunVerb(page, verb);
+}
+
+/**
+ * Opens a dialog that waits for the hub. Returns null after a refusal, and if the person has closed
+ * the dialog or left the page, so that no form appears long after its click.
+ */
+async function loadInDialog<T>(address: string): Promise<T | null> {
+  const request = { isLoading: true } as const;
+  open(request);
+  const { data, refusal } = await askHub<T>(address);
+  if (opened.value?.request !== request) return null;
+  if (refusal !== null) open({ refusal });
+  return data;
 }
 
 export const RECORDS_ONLY = "Roll out site records only";
@@ -94,11 +108,10 @@ export function openKnown(trouble: Trouble): void {
   open({ trouble });
 }
 
-/** The dialog opens only with its preview, so that nobody confirms it without the warnings. */
+/** The form appears only with its preview, so that nobody confirms it without the warnings. */
 export function openFleetVerb(fleetVerb: FleetVerb): void {
-  void askHub<FleetVerbPreview>("/api/ui/fleet-verbs").then(({ data, refusal }) => {
-    if (data !== null) open({ fleetVerb, preview: data });
-    else if (refusal !== null) open({ refusal });
+  void loadInDialog<FleetVerbPreview>("/api/ui/fleet-verbs").then((preview) => {
+    if (preview !== null) open({ fleetVerb, preview });
   });
 }
 
@@ -163,8 +176,9 @@ export function VerbDialog() {
   const dialog = useRef<HTMLDialogElement>(null);
   const current = opened.value;
   useEffect(() => {
+    // Opening again moves the focus into a form that has replaced the wait for the hub.
+    dialog.current?.close();
     if (current !== null) dialog.current?.showModal();
-    else dialog.current?.close();
   }, [current]);
   // A link in the dialog leads to another page, which the dialog must not cover.
   useLayoutEffect(close, [path.value.join("/")]);
@@ -182,6 +196,7 @@ function Form({ request, id }: { request: VerbRequest; id: string }) {
       status === 401 ? <a href={signInHref()}>Your sign-in has expired. Sign in again.</a> : <Prose text={detail} />;
     return <Result title="Nothing was changed" {...{ text, close }} />;
   }
+  if ("isLoading" in request) return <WaitForHub />;
   if ("run" in request) return <RunForm {...request} id={id} />;
   if ("revertOf" in request) return <RevertForm {...request} close={close} />;
   if ("trouble" in request) return <KnownForm {...request} close={close} />;
@@ -194,6 +209,21 @@ function Form({ request, id }: { request: VerbRequest; id: string }) {
   return "sites" in request ? <SiteForm {...request} /> : <FleetForm {...request} id={id} />;
 }
 
+function WaitForHub() {
+  return (
+    <>
+      <h2 id="verb-title">Asking the hub</h2>
+      <p class="quiet">Nothing has been changed yet.</p>
+      <HubSilence />
+      <div class="verbs">
+        <button type="button" class="verb" onClick={close}>
+          Cancel
+        </button>
+      </div>
+    </>
+  );
+}
+
 function RunForm({
   run,
   verb,
@@ -203,7 +233,7 @@ function RunForm({
   file: rollout,
 }: Extract<VerbRequest, { verb: Verb }> & { id: string }) {
   const path = `/api/v1/rollouts/${run.rollout}/runs/${run.id}`;
-  const preview = useHub<RevertView>(verb === "revert" ? `${path}/return` : null, { isLive: true });
+  const preview = useHub<RevertView>(verb === "revert" ? `${path}/return` : null);
   const title = VERB[verb];
   const file = verb === "start" ? rollout : undefined;
   const version = file?.version ?? runVersion(run);

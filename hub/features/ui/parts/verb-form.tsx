@@ -3,6 +3,7 @@ import type { ComponentChildren } from "preact";
 import type { SiteVerbAnswer, VerbAnswer } from "../../../../shared/contract/api/verb.ts";
 import { refreshAfterAction } from "../state/hub-answer.ts";
 import { me, signInHref } from "../state/person.ts";
+import { HubSilence } from "./hub-silence.tsx";
 import { credentials, type Outcome, type Problem, sendVerb } from "./send-verb.ts";
 import { Prose } from "./summary.tsx";
 
@@ -95,6 +96,7 @@ export function VerbForm({
           )}
         </p>
       )}
+      <HubSilence isSent={isPending} />
       <div class="verbs">
         <button type="button" class="verb" onClick={close}>
           Cancel

@@ -15,6 +15,7 @@ const MAX_IMAGES = 6;
 /** Shows what has changed in the signed content. The dry run shows the effect at each site. */
 export function Changes({ run }: { run: RunView }) {
   const { data, refusal } = useHub<RunChanges>(`/api/v1/rollouts/${run.rollout}/runs/${run.id}/changes`, {
+    follows: "never",
     changed: run.phase,
   });
   if (data === null && refusal === null) return null;

@@ -62,9 +62,7 @@ function Run({ page }: { page: RunPage }) {
   const ownCards = cards.value
     .filter((card) => isNewest && isAbout(card, run))
     .map((card) => ({ ...card, explains: card.explains.filter((explained) => explained.run !== run.id) }));
-  const bundle = useHub<BundleDetails>(`/api/v1/bundles/${run.bundle}${isNewest ? "?last=20" : ""}`, {
-    isLive: true,
-  }).data;
+  const bundle = useHub<BundleDetails>(`/api/v1/bundles/${run.bundle}${isNewest ? "?last=20" : ""}`).data;
   const published = bundle?.versions.find((version) => version.published?.digest === run.digest)?.published;
   return (
     <>

@@ -12,7 +12,7 @@ import { useHub } from "../state/hub-answer.ts";
 
 /** Says how far a commit has come, and when it can be everywhere. */
 export function CommitPage({ id }: { id: string }) {
-  const { data, refusal } = useHub<CommitList>(`/api/v1/commits?search=${encodeURIComponent(id)}`, { isLive: true });
+  const { data, refusal } = useHub<CommitList>(`/api/v1/commits?search=${encodeURIComponent(id)}`);
   const [commit] = data?.commits ?? [];
   const now = Date.parse(data?.now ?? "");
   return (

@@ -21,6 +21,8 @@ export interface SearchResult {
 
 const MAX_OF_A_KIND = 5;
 const MIN_COMMIT_LETTERS = 3;
+/** The results are open only for a moment, and must not move under the cursor. */
+const ONCE = { follows: "never" } as const;
 
 /**
  * Returns null until the hub has answered all questions, so that no result moves under the cursor.
@@ -30,9 +32,9 @@ export function useSearchResults(typed: string): { results: SearchResult[]; fail
   const text = useSettled(typed);
   const query = encodeURIComponent(text);
   const seeksCommits = text.length >= MIN_COMMIT_LETTERS;
-  const sites = useHub<SiteTable>(text === "" ? null : `/api/ui/sites?sort=site&find=${query}`);
-  const bundles = useHub<BundleList>(text === "" ? null : "/api/v1/bundles");
-  const commits = useHub<CommitList>(seeksCommits ? `/api/v1/commits?search=${query}` : null);
+  const sites = useHub<SiteTable>(text === "" ? null : `/api/ui/sites?sort=site&find=${query}`, ONCE);
+  const bundles = useHub<BundleList>(text === "" ? null : "/api/v1/bundles", ONCE);
+  const commits = useHub<CommitList>(seeksCommits ? `/api/v1/commits?search=${query}` : null, ONCE);
   const answers = [sites, bundles, ...(seeksCommits ? [commits] : [])];
   if (text !== typed || answers.some(({ data, refusal }) => (data ?? refusal) === null)) return null;
 

@@ -146,7 +146,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
         <SiteObjects
           site={site}
           bundle={name}
-          changed={JSON.stringify([digest, state, objects])}
+          changed={JSON.stringify([digest, state, objects, crashes?.last, view.connection, view.event])}
           isOpenAtFirst={view.connection === "online" && (isUnwell || objects.drifted > 0)}
           hasLogs={allowsLogs(digest ?? "")}
           canRestart={allowsRepair("restart")}

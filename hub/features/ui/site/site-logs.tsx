@@ -3,6 +3,8 @@ import type { LogList, LogRequest } from "../../../../shared/contract/api/logs.t
 import { describeLog } from "../../../../shared/contract/messages/site-logs.ts";
 import { plainText } from "../../../../shared/plain-text.ts";
 import { formatCount } from "../../../../shared/texts/labels.ts";
+import { AsOf } from "../parts/as-of.tsx";
+import { hubNow } from "../parts/clock.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
 import type { Answer } from "../state/ask-hub.ts";
 import { askHub } from "../state/ask-hub.ts";
@@ -13,17 +15,20 @@ interface Props {
   requests: Readonly<Record<string, LogRequest>>;
 }
 
+type Loaded = Answer<LogList> & { request: LogRequest; at: number };
+
 /**
  * Logs are requested only on a click, because each request is audited and uses the site's
  * bandwidth.
  */
 export function SiteLogs({ site, requests }: Props) {
-  const [answer, setAnswer] = useState<Answer<LogList> | "loading" | null>(null);
+  const [answer, setAnswer] = useState<Loaded | "loading" | null>(null);
   const load = async (request: LogRequest): Promise<void> => {
     if (answer === "loading") return;
     setAnswer("loading");
     const post = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(request) };
-    setAnswer(await askHub<LogList>(`/api/v1/sites/${site}/logs`, post));
+    const answered = await askHub<LogList>(`/api/v1/sites/${site}/logs`, post);
+    setAnswer({ ...answered, request, at: hubNow() });
   };
   return (
     <div class="site-logs">
@@ -40,6 +45,7 @@ export function SiteLogs({ site, requests }: Props) {
           </button>
           {answer.refusal !== null && <Refused refusal={answer.refusal} />}
           {answer.data !== null && <Logs {...answer.data} />}
+          <AsOf at={answer.data && answer.at} what="this output" refresh={() => void load(answer.request)} />
         </>
       )}
     </div>

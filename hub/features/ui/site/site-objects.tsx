@@ -3,7 +3,8 @@ import type { Crash } from "../../../../shared/contract/api/crashes.ts";
 import type { SiteObjectList } from "../../../../shared/contract/api/site.ts";
 import { crashingLabel } from "../../../../shared/texts/crash-text.ts";
 import { formatCount, type Label, podText } from "../../../../shared/texts/labels.ts";
-import { hubNow, TimeAgo } from "../parts/clock.tsx";
+import { AsOf } from "../parts/as-of.tsx";
+import { hubNow } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
@@ -46,24 +47,42 @@ export function SiteObjects({ isOpenAtFirst, ...tree }: TreeProps & { isOpenAtFi
   );
 }
 
-function Tree({ site, bundle: name, changed, ...row }: TreeProps) {
+/** Each question uses the site's link, so the tree asks again only while something is going on. */
+function Tree({ changed, ...props }: TreeProps) {
   const [round, setRound] = useState(0);
-  const { data, refusal } = useHub<SiteObjectList>(`/api/v1/sites/${site}/objects`, { changed: `${changed} ${round}` });
+  const [refreshes, setRefreshes] = useState(0);
+  const { data, refusal } = useHub<SiteObjectList>(`/api/v1/sites/${props.site}/objects`, {
+    follows: "never",
+    changed: `${changed} ${round} ${refreshes}`,
+  });
+  const at = data?.at == null ? null : Date.parse(data.at);
   // The hub's answer may be from before the change, and reports say nothing about single Pods.
-  const changedAt = useMemo(hubNow, [changed, actionsDone.value]);
-  const isInFlux = data !== null && data.at !== null && (Date.parse(data.at) < changedAt || hasTrouble(data, name));
+  const changedAt = useMemo(hubNow, [changed, refreshes, actionsDone.value]);
+  const isInFlux = data !== null && at !== null && (at < changedAt || hasTrouble(data, props.bundle));
   useEffect(() => {
     if (!isInFlux) return;
     const timer = setInterval(() => document.hidden || setRound((last) => last + 1), ASK_AGAIN_MS);
     return () => clearInterval(timer);
   }, [isInFlux]);
-  if (refusal !== null) return <Refused refusal={refusal} />;
-  if (data === null) return <Loading what="the objects: the hub asks the site" />;
+  if (data === null && refusal === null) return <Loading what="the objects: the hub asks the site" />;
+  return (
+    <div class="tree">
+      {refusal === null ? data && <Objects data={data} {...props} /> : <Refused refusal={refusal} />}
+      <AsOf
+        at={refusal === null ? at : null}
+        what={`the objects of ${props.bundle}`}
+        refresh={() => setRefreshes((last) => last + 1)}
+      />
+    </div>
+  );
+}
+
+function Objects({ data, site, bundle: name, ...row }: Omit<TreeProps, "changed"> & { data: SiteObjectList }) {
   const bundle = data.bundles.find((other) => other.bundle === name);
   if (bundle === undefined) return <p class="quiet">{data.missing ?? "The site has no objects of this bundle."}</p>;
   const namespaces = Map.groupBy(bundle.objects, ({ namespace }) => namespace);
   return (
-    <div class="tree">
+    <>
       <ul>
         {[...namespaces].map(([namespace, objects]) => (
           <li key={namespace}>
@@ -86,13 +105,8 @@ function Tree({ site, bundle: name, changed, ...row }: TreeProps) {
       <p class="quiet">
         {bundle.more > 0 && `${formatCount(bundle.more, "more object")}. `}
         {bundle.podsMissing !== null && `The site cannot list all Pods: ${bundle.podsMissing}. `}
-        {data.at !== null && (
-          <>
-            As of <TimeAgo at={data.at} />.
-          </>
-        )}
       </p>
-    </div>
+    </>
   );
 }
 

@@ -10,14 +10,23 @@ export interface Answer<T> {
   tag?: string | null;
 }
 
+/** The hub waits up to 20 s for a site. A request that hangs would keep one of few connections. */
+const TIMEOUT_MS = 30_000;
+
 export async function askHub<T>(path: string, request?: RequestInit): Promise<Answer<T>> {
   try {
-    const response = await fetch(path, request);
+    const signal = AbortSignal.any([AbortSignal.timeout(TIMEOUT_MS), ...(request?.signal ? [request.signal] : [])]);
+    const response = await fetch(path, { ...request, signal });
     if (response.ok) return { data: (await response.json()) as T, refusal: null, tag: response.headers.get("etag") };
     return { data: null, refusal: await refusalOf(response) };
   } catch {
     return { data: null, refusal: { status: 0, detail: "The hub does not answer." } };
   }
+}
+
+/** Returns true if the hub was away, so that the same request may work later. */
+export function isPassing({ status }: Refusal): boolean {
+  return status === 0 || status >= 500;
 }
 
 export async function refusalOf(response: Response): Promise<Refusal> {

@@ -2,10 +2,10 @@
 import { signal } from "@preact/signals";
 import { QueryClient, skipToken, useQuery } from "@tanstack/preact-query";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type Answer, askHub, type Refusal } from "./ask-hub.ts";
+import { hubNow } from "../parts/clock.tsx";
+import { type Answer, askHub, isPassing } from "./ask-hub.ts";
+import { isDue, type Pace, type Timing } from "./pace.ts";
 
-/** An open page repeats its request at most this often. */
-const GAP_MS = 2_000;
 const TYPING_MS = 150;
 
 export const queries = new QueryClient({
@@ -17,34 +17,33 @@ export const queries = new QueryClient({
   },
 });
 
-/** Counts the person's actions. Lists show their present rows after each one. */
+/** Counts the person's actions. The stream and the lists show the present state after each one. */
 export const actionsDone = signal(0);
 
-class RefusedError extends Error {
-  readonly refusal: Refusal;
-
-  constructor(refusal: Refusal) {
-    super(refusal.detail);
-    this.refusal = refusal;
-  }
-}
-
-interface Refreshing {
-  /** Loads the answer again whenever the fleet has changed. */
-  isLive?: boolean;
-  /** Loads the answer again whenever this has a new value. */
+interface Following {
+  /** The default is `closely`. With another pace, show `AsOf` beside an answer that can change. */
+  follows?: Pace;
+  /** Loads the answer again at once whenever this has a new value. */
   changed?: unknown;
 }
 
+export interface HubAnswer<T> extends Answer<T> {
+  /** This is the hub's time in ms at which `data` was asked for. */
+  at: number | null;
+  refresh(): void;
+}
+
+type Loaded<T> = Answer<T> & Timing & { at: number | null };
+
 /**
- * Loads `path` from the hub, and again after each action of the person. If the hub is away, `data`
- * is its last answer, and the caller must show `refusal` beside it.
+ * Loads `path` from the hub, and again when the fleet has changed. If the hub is away, `data` is
+ * its last answer, and the caller must show `refusal` beside it.
  */
-export function useHub<T>(path: string | null, { isLive = false, changed }: Refreshing = {}): Answer<T> {
-  const { data, error, refetch } = useQuery<Answer<T>, RefusedError>({
+export function useHub<T>(path: string | null, { follows = "closely", changed }: Following = {}): HubAnswer<T> {
+  const { data: loaded, refetch } = useQuery<Loaded<T>>({
     queryKey: [path],
     queryFn: path === null ? skipToken : ({ signal: abort }) => load<T>(path, abort),
-    meta: { isLive },
+    meta: { follows },
   });
   const seen = useRef({ path, changed });
   useEffect(() => {
@@ -52,37 +51,40 @@ export function useHub<T>(path: string | null, { isLive = false, changed }: Refr
     seen.current = { path, changed };
     if (isNews) void refetch();
   }, [path, changed]);
-  const refusal = error?.refusal ?? null;
-  return { data: refusal === null || isPassing(refusal) ? (data?.data ?? null) : null, refusal };
+  const { data = null, refusal = null, at = null } = loaded ?? {};
+  return { data, refusal, at, refresh: () => void refetch() };
 }
 
-async function load<T>(path: string, abort: AbortSignal): Promise<Answer<T>> {
-  const last = queries.getQueryData<Answer<T>>([path]);
+async function load<T>(path: string, abort: AbortSignal): Promise<Loaded<T>> {
+  const last = queries.getQueryData<Loaded<T>>([path]);
+  const at = hubNow();
+  const askedAt = performance.now();
   const answer = await askHub<T>(path, { signal: abort, headers: last?.tag ? { "if-none-match": last.tag } : {} });
-  if (answer.refusal?.status === 304 && last !== undefined) return last;
-  if (answer.refusal !== null) throw new RefusedError(answer.refusal);
-  return answer;
+  const timing = { askedAt, answeredAt: performance.now() };
+  const { refusal } = answer;
+  if (last === undefined || refusal === null) return { ...answer, ...timing, at };
+  if (refusal.status === 304) return { ...last, ...timing, refusal: null, at };
+  return isPassing(refusal) ? { ...last, ...timing, refusal } : { ...answer, ...timing, at };
 }
 
-function isPassing({ status }: Refusal): boolean {
-  return status === 0 || status >= 500;
-}
-
-let nextRefresh: ReturnType<typeof setTimeout> | undefined;
-
-/** Call this for each message of the hub. It also repeats the requests that the hub has missed. */
-export function refreshLiveAnswers(): void {
-  nextRefresh ??= setTimeout(() => {
-    nextRefresh = undefined;
-    void queries.refetchQueries(
-      {
-        type: "active",
-        predicate: ({ meta, state: { error } }) =>
-          meta?.["isLive"] === true || (error instanceof RefusedError && isPassing(error.refusal)),
+/**
+ * Call this for each message of the hub, with the `performance.now()` of its last update. It also
+ * repeats the requests that the hub has missed.
+ */
+export function refreshAnswers(updatedAt: number): void {
+  void queries.refetchQueries(
+    {
+      type: "active",
+      predicate: ({ meta, state }) => {
+        const loaded = state.data as Loaded<unknown> | undefined;
+        if (loaded === undefined) return false;
+        const isMissed = loaded.refusal !== null && isPassing(loaded.refusal);
+        const pace = isMissed ? "closely" : (meta?.["follows"] as Pace);
+        return isDue(pace, loaded, { updatedAt, now: performance.now() });
       },
-      { cancelRefetch: false },
-    );
-  }, GAP_MS);
+    },
+    { cancelRefetch: false },
+  );
 }
 
 /** An action can change any answer, and a page shows only a few of them. */

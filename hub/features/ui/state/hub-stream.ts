@@ -1,24 +1,26 @@
-import { batch, computed, effect, signal } from "@preact/signals";
-import type { Patch } from "../../../../shared/contract/api/page-patch.ts";
-import { applyPatch } from "../../../../shared/contract/api/page-patch.ts";
+import { batch, computed, effect, signal, untracked } from "@preact/signals";
+import { applyPatch, type PageUpdate, patchBetween } from "../../../../shared/contract/api/page-patch.ts";
 import type { PageView } from "../../../../shared/contract/api/pages.ts";
-import { setHubTime } from "../parts/clock.tsx";
-import { refreshLiveAnswers } from "./hub-answer.ts";
+import { hubNow, setHubTime } from "../parts/clock.tsx";
+import { actionsDone, refreshAnswers } from "./hub-answer.ts";
 import { loadMe } from "./person.ts";
 import { path, queryValue } from "./router.ts";
+import type { StreamMessage } from "./shared-stream.ts";
 import { learnNames } from "./site-names.ts";
+import { subscribe, unsubscribe } from "./stream-port.ts";
 
 export type ConnectionState =
   | { kind: "connecting" }
   | { kind: "live" }
+  /** `since` is the hub's time of its last message, in ms. */
   | { kind: "lost"; since: number }
   /** The hub has responded with this HTTP status instead of the stream. */
   | { kind: "refused"; status: number };
 
-const STREAM = "/api/ui/changes";
-/** The hub sends a heartbeat every 10 s. After two missed ones, the connection counts as lost. */
-const SILENT_MS = 25_000;
-const RETRY_MS = 2_000;
+/** The hub sends a pulse every 2 s. After two missed ones, the page no longer says "Live". */
+const SILENT_MS = 6_000;
+/** The stream is replaced only later, because a first event takes its time on a slow line. */
+const RECONNECT_MS = 25_000;
 
 export const SITE_FILTERS = ["find", "is", "cause", "bundle", "offline", "area"] as const;
 
@@ -39,11 +41,11 @@ export const pageView = computed(() => (received.value?.subject === subject.valu
 /** Says what `pageView` is the answer to. */
 export const pageQuery = computed(() => received.value?.query ?? "");
 
-let source: EventSource | null = null;
-/** The last page's stream stays open until the next one works, so that the hub keeps its view. */
-let working: EventSource | null = null;
-let watchdog: ReturnType<typeof setTimeout> | undefined;
-let retry: ReturnType<typeof setTimeout> | undefined;
+/** This is the hub's time of its last message, in ms. */
+let heardAt = hubNow();
+/** This is the `performance.now()` of the last update. */
+let updatedAt = 0;
+let timers: ReturnType<typeof setTimeout>[] = [];
 
 function partFor([page, name, run]: readonly string[]): Record<string, string> {
   if (page === undefined) return { part: "map" };
@@ -53,77 +55,94 @@ function partFor([page, name, run]: readonly string[]): Record<string, string> {
   return page === "rollouts" && name !== undefined ? { part: "rollout", name, ...(run && { run }) } : {};
 }
 
-/** Opens a stream for each page and filter, and reopens it whenever it fails. */
+/** Follows the open page while it is visible. A hidden tab costs the hub nothing. */
 export function followHub(): void {
-  effect(connect);
+  const isVisible = signal(!document.hidden);
+  document.addEventListener("visibilitychange", () => (isVisible.value = !document.hidden));
+  addEventListener("pagehide", () => (isVisible.value = false));
+  addEventListener("pageshow", () => (isVisible.value = !document.hidden));
+  let actionsShown = actionsDone.peek();
+  effect(() => {
+    if (!isVisible.value) return untracked(stopFollowing);
+    const isFresh = actionsDone.value !== actionsShown;
+    actionsShown = actionsDone.value;
+    follow(isFresh);
+  });
 }
 
-function connect(): void {
-  clearTimeout(retry);
-  if (source !== working) source?.close();
+function follow(isFresh: boolean): void {
   const asked = { subject: subject.value, query: `${subject.value}&${selection.value}` };
-  const stream = new EventSource(`${STREAM}?${asked.query}`);
-  source = stream;
-  let view: PageView;
-  const onEvent = ({ type, data }: MessageEvent<string>): void => {
-    if (source !== stream) return;
-    if (working !== stream) working?.close();
-    working = stream;
-    const message = JSON.parse(data) as { now: string; patch?: Patch };
-    view = (type === "page" ? message : applyPatch(view, message.patch)) as PageView;
-    show(asked, view, message.now);
-  };
-  for (const type of ["page", "change", "beat"]) stream.addEventListener(type, onEvent);
-  // The browser reconnects by itself, except after a response that is not a stream.
-  stream.addEventListener("error", () =>
-    source === stream ? onLost(stream.readyState === EventSource.CLOSED) : stream.close(),
-  );
-  restartWatchdog();
+  let view = received.peek()?.view;
+  // A pulse confirms only a view that has arrived, and whose last update has not failed.
+  let isUpToDate = false;
+  subscribe({ query: asked.query, isFresh }, (message: StreamMessage) => {
+    if (message.kind !== "pulse") isUpToDate = message.kind === "update";
+    if (message.kind === "lost") onLost();
+    if (message.kind === "refused") onRefused(message.status);
+    if (message.kind === "update") {
+      view = updated(view, message.update);
+      show(asked, view, message.now);
+    }
+    if (isUpToDate) onHeard();
+  });
+  // Clicks during a silence must not put off the warning.
+  if (timers.length === 0) restartTimers();
+}
+
+function stopFollowing(): void {
+  unsubscribe();
+  stopTimers();
+  if (connection.value.kind === "live") connection.value = { kind: "connecting" };
+}
+
+/** The whole view comes again when another tab navigates. Equal parts keep their identity. */
+function updated(before: PageView | undefined, update: PageUpdate): PageView {
+  return applyPatch(before, "view" in update ? patchBetween(before, update.view) : update.patch) as PageView;
 }
 
 function show(asked: { subject: string; query: string }, view: PageView, now: string): void {
+  updatedAt = performance.now();
   batch(() => {
-    setHubTime(now);
+    // A new stream begins with the last view again, whose time has passed.
+    if (now !== received.value?.view.now) setHubTime(now);
     learnNames(view.names);
     received.value = { ...asked, view: { ...view, now, status: { ...view.status, now } } };
-    // The hub ends a stream if the login has ended, and may then let a visitor see less.
-    if (connection.value.kind === "lost" || connection.value.kind === "refused") void loadMe();
-    if (connection.value.kind !== "live") connection.value = { kind: "live" };
   });
-  refreshLiveAnswers();
-  restartWatchdog();
 }
 
-function onLost(reopen: boolean): void {
-  if (connection.value.kind !== "lost" && connection.value.kind !== "refused")
-    connection.value = { kind: "lost", since: Date.now() };
-  clearTimeout(retry);
-  if (!reopen) return;
-  working?.close();
-  retry = setTimeout(connect, RETRY_MS * (0.5 + Math.random()));
-  void findRefusal();
+function onHeard(): void {
+  heardAt = hubNow();
+  const { kind } = connection.value;
+  // The hub ends a stream if the login has ended, and may then let a visitor see less.
+  if (kind === "lost" || kind === "refused") void loadMe();
+  if (kind !== "live") connection.value = { kind: "live" };
+  refreshAnswers(updatedAt);
+  restartTimers();
 }
 
-/** An `EventSource` does not say why it failed, so a separate request finds out the HTTP status. */
-async function findRefusal(): Promise<void> {
-  try {
-    const { ok, status } = await fetch(STREAM, { method: "HEAD" });
-    // A 5xx status usually comes from a proxy in front of a hub that is down.
-    if (ok || status >= 500 || connection.value.kind === "live") return;
-    batch(() => {
-      connection.value = { kind: "refused", status };
-      received.value = null;
-    });
-    await loadMe();
-  } catch {
-    // The page already shows that the connection is lost.
-  }
+function onLost(): void {
+  const { kind } = connection.value;
+  if (kind !== "lost" && kind !== "refused") connection.value = { kind: "lost", since: heardAt };
 }
 
-function restartWatchdog(): void {
-  clearTimeout(watchdog);
-  watchdog = setTimeout(() => {
-    onLost(true);
-    restartWatchdog();
-  }, SILENT_MS);
+function onRefused(status: number): void {
+  batch(() => {
+    connection.value = { kind: "refused", status };
+    received.value = null;
+  });
+  void loadMe();
+}
+
+function restartTimers(): void {
+  stopTimers();
+  const reconnect = (): void => {
+    stopFollowing();
+    follow(false);
+  };
+  timers = [setTimeout(onLost, SILENT_MS), setTimeout(reconnect, RECONNECT_MS)];
+}
+
+function stopTimers(): void {
+  for (const timer of timers) clearTimeout(timer);
+  timers = [];
 }

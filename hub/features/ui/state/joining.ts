@@ -14,11 +14,10 @@ export const joiningMachines = computed<readonly WaitingMachine[]>(() => {
   return isJoining && joins.value !== null ? waitingMachines(joins.value) : [];
 });
 
-/** Reloads the list if its summary changes, and each minute, because it shows the last requests. */
+/** Reloads the list at once if its summary changes. */
 export function useJoins(): void {
-  const { joining = null, now = "" } = fleetStatus.value ?? {};
-  const changed = JSON.stringify([joining, now.slice(0, 16)]);
-  const { data } = useHub<JoinList>(joining === null ? null : "/api/v1/joins", { changed });
+  const joining = fleetStatus.value?.joining ?? null;
+  const { data } = useHub<JoinList>(joining === null ? null : "/api/v1/joins", { changed: joining });
   useEffect(() => {
     joins.value = data;
   }, [data]);
