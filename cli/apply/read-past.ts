@@ -161,8 +161,11 @@ async function readLane(
   if (written === undefined || before > edits.findIndex(({ commit }) => commit === present.commit))
     return "before the version";
   // A change that was taken back is no new content, and the hub has then used the lane at once.
-  const differences = await gitText(folder, ["diff-tree", "-r", present.commit, written.commit, "--", ...paths]);
-  if (differences !== "") return "with new content";
+  const hasFolderOf = async (commit: string): Promise<boolean> =>
+    (await gitTextOrNull(folder, ["diff-tree", "-r", commit, written.commit, "--", ...paths])) === "";
+  // A person may have rolled the file back before the folder.
+  const sources = present.published?.manifest.source.commit ?? present.commit;
+  if (!(await hasFolderOf(present.commit)) && !(await hasFolderOf(sources))) return "with new content";
   return written === edits[0] ? "after the version" : "before another edit";
 }
 

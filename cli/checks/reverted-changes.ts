@@ -16,7 +16,7 @@ export function checkRevertedChanges(version: VersionToCheck): Findings {
   const { after, baseline } = version;
   const { name, version: number } = after.manifest;
   const newestFirst = baseline.stops.toSorted((a, b) => b.stopped.manifest.seq - a.stopped.manifest.seq);
-  const keptOf = newestFirst.map((stop) => keptChanges(after, stop, baseline.stable));
+  const keptOf = newestFirst.map((stop) => keptChanges(after, stop, baseline.isStableProven ? baseline.stable : null));
   const ofStops = newestFirst.flatMap((stop, index): Harm[] => {
     const kept = keptOf[index] ?? [];
     // Versions that were reverted together share their changes, and people are asked only once.

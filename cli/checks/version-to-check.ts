@@ -54,6 +54,8 @@ export interface Baseline {
    * which that is, or if none has completed.
    */
   stable: BundleVersion | null;
+  /** Is false if `stable` is known to be stopped or unfinished, so that it vouches for no change. */
+  isStableProven: boolean;
   /** Selected sites run these versions, or may still get them. `stable` is not among them. */
   others: readonly OtherVersion[];
   /** People have stopped these versions, at the hub or in Git. `good` came before each of them. */

@@ -20,9 +20,10 @@ export function otherRollouts({ state, runs, plan }: Planning, change: Move): st
   const { name: bundle, version, source } = change.after.manifest;
   const lines: string[] = [];
   for (const rollout of rollouts.filter(({ name, spec }) => spec.bundle === bundle && !moved.includes(name))) {
-    const { name, file, spec } = rollout;
+    const { name, file, spec, list } = rollout;
     const sites = sitesOf(state, [rollout]);
-    if (sites === "" || spec.version === version || runs.starting.has(name)) continue;
+    const getsVersion = spec.version === version || list.waiting.some((each) => each.version === version);
+    if (sites === "" || getsVersion || runs.starting.has(name)) continue;
     const owner = folderOf(state, name);
     // A folder with the reverted change in it would release that change again.
     const remedy = owner

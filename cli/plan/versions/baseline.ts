@@ -95,7 +95,9 @@ export function baselineOf(state: FleetState, subject: Subject): Baseline {
   const stopsOfNamed = stops.get(named?.manifest.version ?? "");
   const isNew = rollouts.every(({ atBase }) => atBase === null);
   const likely = isNew || stopsOfNamed !== undefined ? (mostRun ?? goodOf(stopsOfNamed ?? [])) : undefined;
-  const stable = findContent(state, bundle, stables.at(-1) ?? likely) ?? named;
+  const completed = findContent(state, bundle, stables.at(-1) ?? likely);
+  const stable = completed ?? named;
+  const isUnfinished = completed === null && state.hub !== null;
   const listed = rollouts.flatMap((rollout) => rollout.waiting.map(({ manifest }) => manifest));
   const waiting = listed.filter((manifest) => manifest.seq < seq).map(({ version }) => version);
   const coming = rollouts.flatMap(({ atBase }) => atBase?.version ?? []).filter((version) => !stops.has(version));
@@ -116,6 +118,7 @@ export function baselineOf(state: FleetState, subject: Subject): Baseline {
   return {
     named,
     stable,
+    isStableProven: !isUnfinished && !stops.has(stable?.manifest.version ?? ""),
     others,
     stops: counted.flatMap(([version, same]) => {
       const good = findContent(state, bundle, goodOf(same));

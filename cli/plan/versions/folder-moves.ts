@@ -113,7 +113,13 @@ function noteChoices(
     plan.notice("warning", own, `the change of ${path} makes no new version`);
   if (choices.length > 0 && request.isDryRun) noteUnlocked(plan, build, own);
   for (const { version, rollouts: moved } of choices) {
-    for (const { file, present } of moved) {
+    for (const { file, present, atBase } of moved) {
+      if (isHigherVersion(atBase?.version ?? "", present.version) && isHigherVersion(version, present.version))
+        plan.notice(
+          "warning",
+          [file],
+          `the sites of ${file} roll back to ${present.version}, but ${path} has a change that is not released, so the job then gives them ${version}. To keep them at ${present.version}, revert that change too`,
+        );
       if (present.version === version || build.taken.includes(present.version)) continue;
       plan.notice(
         changed.has(file) ? "error" : "warning",

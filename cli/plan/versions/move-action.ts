@@ -1,6 +1,7 @@
 /** This file says what `skerry apply` or `skerry release` must write and sign for a move. */
 
 import { causeTrailers } from "../../../shared/source/cause-trailer.ts";
+import type { VersionToCheck } from "../../checks/version-to-check.ts";
 import type { FleetState } from "../fleet-state.ts";
 import { keyForBundle, keysForRolloutFiles, type NeededKey } from "../needed-keys.ts";
 import type { Action, CommitAction, ReleaseAction, RolloutEdit } from "../plan.ts";
@@ -39,7 +40,7 @@ function editsOf({ rollouts }: Move): RolloutEdit[] {
   return rollouts.flatMap(({ next: { name, file, text }, starts }) => (starts ? { name, file, text } : []));
 }
 
-function releaseAction({ request }: Planning, move: Move): ReleaseAction | undefined {
+function releaseAction({ state, request }: Planning, move: Move): ReleaseAction | undefined {
   const { version, intent, build, built, before, toCheck, rollouts } = move;
   if (build === null || built === null || toCheck === null) return undefined;
   const lists = rollouts.flatMap(({ promotion, starts }) =>
@@ -58,11 +59,18 @@ function releaseAction({ request }: Planning, move: Move): ReleaseAction | undef
     before,
     verb: isRestored ? "Restore" : built.manifest.remove === true ? "Remove" : "Release",
     writesVersion: request.command === "release" || hasDelays,
-    checkedStops: toCheck.baseline.stops.map(({ stopped }) => stopped.manifest.version),
+    checkedStops: checkedStopsOf(toCheck, state.evidence.get(move.key)?.facts.releasedAcceptances ?? []),
     rollouts: editsOf(move),
     laterEdits: new Map([...(build.mergedLock ?? []), ...lists]),
     trailers: rollouts.flatMap(({ rollout, starts }) =>
       starts ? causeTrailers(rollout.name, rollout.past.merges) : [],
     ),
   };
+}
+
+/** A person may accept a stop that a job without the hub does not know. Nobody is asked twice. */
+function checkedStopsOf({ baseline, acceptance }: VersionToCheck, usedNames: readonly string[]): string[] {
+  const unused = acceptance.names.filter((name) => !usedNames.includes(name));
+  const accepted = unused.flatMap((name) => /^reverted:([^:]+)/.exec(name)?.[1] ?? []);
+  return [...baseline.stops.map(({ stopped }) => stopped.manifest.version), ...accepted];
 }

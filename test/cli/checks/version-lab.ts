@@ -48,7 +48,16 @@ export function update(
   after: BundleVersion,
   more: Partial<Baseline> = {},
 ): VersionToCheck {
-  const baseline = { named: stable, stable, others: [], stops: [], earlierStops: [], isKnownGood: false, ...more };
+  const baseline = {
+    named: stable,
+    stable,
+    isStableProven: true,
+    others: [],
+    stops: [],
+    earlierStops: [],
+    isKnownGood: false,
+    ...more,
+  };
   const rollout = ({ manifest }: BundleVersion) => ({ bundle: "pos", version: manifest.version, sites: {} }) as Rollout;
   const before = baseline.named && rollout(baseline.named);
   const published = [stable ?? [], ...baseline.others.map(({ content }) => content)].flat();

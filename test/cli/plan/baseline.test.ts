@@ -4,6 +4,7 @@ import {
   accept,
   command,
   dayPasses,
+  merge,
   plan,
   play,
   playStaged,
@@ -68,4 +69,10 @@ test("a rollback to a version that no site of the rollout has had does not claim
   const { output } = await playStaged([...unfinished, plan({ motto: "first" }, { message: REVERT })]);
   expect(output).toMatch(/ROLLBACK of pos 1\.1\.2 -> 1\.1\.1$/m);
   expect(output).not.toContain("which skips waves");
+});
+
+test("the plan of a rollback says so if the job is going to replace that version at once", async () => {
+  const unreleased = [ship({ vat: "m1" }), dayPasses, merge({ vat: "m2" })];
+  const { output } = await play([...unreleased, plan({}, { lines: { version: "1.1.0" } })]);
+  expect(output).toMatch(/warning: .* roll back to 1\.1\.0, but .* the job then gives them 1\.1\.2/);
 });

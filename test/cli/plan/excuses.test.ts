@@ -55,6 +55,17 @@ describe.each([
       ["reverted"],
     ],
     [
+      "a version that the hub has paused for a stopped change does not excuse it for the next one",
+      [
+        command("revert"),
+        ship({ vat: "m1" }),
+        command("revert"),
+        ship({ motto: "m2" }, SILENT),
+        ship({ motto: "m3" }, marked),
+      ],
+      ["reverted"],
+    ],
+    [
       "an acceptance ends with its version, also if that was rolled back",
       [...MOVED, ship({ claim: "first" }, { message: REVERT }), ship({ claim: "m2" }, marked)],
       ["loss"],

@@ -12,6 +12,7 @@ import {
   SILENT,
   type Step,
   ship,
+  writeVersion,
 } from "./scripted-team.ts";
 
 const LANE = { lines: { lane: "emergency" } };
@@ -81,4 +82,10 @@ test.each<[string, Step[], RegExp]>([
   ["after a forgotten lane", [...FIXED, plan({ motto: "m2" })], /emergency lane .* ends here.*4 sites in 2 waves/s],
 ])("the plan of a pull request %s says so", async (_name, steps, words) => {
   expect((await play(steps)).output).toMatch(words);
+});
+
+test("a lane that a run has used ends, also if the file was rolled back before the folder", async () => {
+  const rolledBack = [ship({ vat: "m1" }), writeVersion("pos", "1.1.0"), merge({ vat: "first" })];
+  const team = await play([...rolledBack, merge({}, LANE), approve, dayPasses, ship({ motto: "m2" })]);
+  expect(await team.production()).toMatchObject({ run: { version: "1.1.2", isEmergency: false } });
 });

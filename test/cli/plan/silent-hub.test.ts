@@ -28,6 +28,11 @@ test.each<[string, Step[], { phase: string; sites: number }]>([
     { phase: "completed", sites: 4 },
   ],
   ["who has accepted the change is not asked again", [ship({ motto: "m2" }), accept], { phase: "completed", sites: 4 }],
+  [
+    "nor is that person asked again if the next job gets no answer",
+    [ship({ motto: "m2" }), (team) => team.accept(), job(SILENT)],
+    { phase: "completed", sites: 4 },
+  ],
   ["a version without the change needs nobody", [ship({ vat: "m2" }, SILENT)], { phase: "completed", sites: 0 }],
 ])("after a revert, %s", async (_name, steps, { phase, sites }) => {
   const team = await play([...STOPPED, ...steps, dayPasses]);
@@ -64,6 +69,13 @@ test("without the hub, a change that staging has reverted is refused, although p
     writeVersion("staging", "1.1.0"),
     ship({ motto: "m2" }, SILENT),
   ]);
+  expect(team.refusals()).toEqual(["reverted"]);
+});
+
+test("without the hub, staging's second rollback counts too, although production has its changes", async () => {
+  const twoVersions = [ship({ vat: "m1" }), dayPasses, ship({ timeout: "m2" }), dayPasses];
+  const twoRollbacks = [writeVersion("staging", "1.1.1"), writeVersion("staging", "1.1.0")];
+  const team = await playStaged([...twoVersions, ...twoRollbacks, ship({ timeout: "m3" }, SILENT)]);
   expect(team.refusals()).toEqual(["reverted"]);
 });
 

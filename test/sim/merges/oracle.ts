@@ -69,6 +69,10 @@ export class Oracle {
   /** Has, by rollout, the marks that people have stopped there. */
   readonly #stopped = new Map<string, Set<string>>();
   readonly #stoppedVersions = new Set<string>();
+  /** The runs of these versions have completed in some rollout. */
+  readonly #completed = new Set<string>();
+  /** An abort leaves a site its content, and the rollback of the next version returns it to that. */
+  readonly #keptAtAbort = new Map<string, string>();
   readonly #lanes = new Map<string, Lane>();
 
   constructor(scene: Scene) {
@@ -140,7 +144,8 @@ export class Oracle {
   wroteVersion(name: string, version: string, plan: string): void {
     const { text } = this.rollout(name);
     if (!/^lane:/m.test(text) || /^laneVersion:/m.test(text)) return;
-    demand(plan.includes("takes the emergency lane"), "plan", `it does not say that ${name} takes the emergency lane`);
+    const isTold = plan.includes("takes the emergency lane") || plan.includes(`roll back to ${version}, but`);
+    demand(isTold, "plan", `it does not say that ${name} takes the emergency lane`);
     this.#lanes.get(name)?.versions.add(version);
   }
 
@@ -167,6 +172,10 @@ export class Oracle {
     const { versions } = this.scene;
     if (versions.indexOf(version) > versions.indexOf(before.version) && !this.#stoppedVersions.has(version))
       this.askedFor(version);
+    // No message decides that, so the same content may also return under a new number.
+    const hasSameContent = (each: string): boolean => this.contentOf(each).join() === this.contentOf(version).join();
+    if (version !== before.version && this.rollbackTargets(name).some(hasSameContent)) this.askedFor(version);
+    if (run.phase === "completed") this.#completed.add(run.version);
     const lane = this.#lanes.get(name);
     if (lane?.isOpen && version !== before.version) {
       lane.versions.add(version);
@@ -184,6 +193,7 @@ export class Oracle {
     const isNamed = [...named].some((version) => this.#contents.get(version)?.join() === content.join());
     const hasNamedValues = has.every((mark) => content.includes(mark) || named.has(mark));
     demand(isNamed && hasNamedValues, "plan", `${site} runs ${has.join(" ")}, which no plan has announced`);
+    if (this.#keptAtAbort.get(site) === content.join() && this.rollout(rollout).run.phase.startsWith("revert")) return;
     for (const mark of has.filter((each) => !had.includes(each))) {
       demand(!this.#doesHarm(mark, had), "harms", `${site} gets ${mark}`);
       demand(this.#stopped.get(rollout)?.has(mark) !== true, "stops", `${site} gets ${mark}`);
@@ -203,17 +213,25 @@ export class Oracle {
    */
   sawStop(names: readonly string[], before: Scene): void {
     for (const name of names) {
-      const { version } = this.rollout(name, before).run;
+      const { version, phase } = this.rollout(name, before).run;
       const { version: named, run } = this.rollout(name);
       // A file that has gone down says what is to stay, whether or not the sites have it yet.
       const contents = named === version ? contentsAt(name, this.scene) : [this.contentOf(named)];
       const isAborted = named === version && run.phase === "aborted";
+      for (const { id, rollout, ran } of this.scene.sites) {
+        if (rollout !== name) continue;
+        if (isAborted) this.#keptAtAbort.set(id, ofFolder(ran.at(-1) ?? []).join());
+        else this.#keptAtAbort.delete(id);
+      }
       const kept = contents.flat().filter((mark) => !isAborted || contents.every((each) => each.includes(mark)));
+      // An abort leaves what has completed alone, although a late site may still lack it.
+      const proven = [...this.#completed].filter((each) => each !== version && !this.#stoppedVersions.has(each));
+      if (isAborted) kept.push(...proven.flatMap((each) => this.contentOf(each)));
       // An older mark is one that the stopped version had only restored.
       const newest = Math.max(0, ...kept.map(numberOf));
-      const lost = [...this.contentOf(version), ...contentsAt(name, before).flat()].filter(
-        (mark) => numberOf(mark) > newest,
-      );
+      // A file that follows a revert at the hub does not stop again what people have accepted since.
+      const coming = phase === "reverted" ? [] : this.contentOf(version);
+      const lost = [...coming, ...contentsAt(name, before).flat()].filter((mark) => numberOf(mark) > newest);
       for (const { name: other } of this.scene.rollouts) {
         const has = other === name ? [] : contentsAt(other, this.scene).flat();
         for (const mark of lost) if (!has.includes(mark)) this.#stopped.getOrInsert(other, new Set()).add(mark);

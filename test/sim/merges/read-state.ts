@@ -19,7 +19,7 @@ import type {
   RolloutState,
 } from "../../../cli/plan/fleet-state.ts";
 import { leftVersion } from "../../../cli/plan/versions/choose-versions.ts";
-import { NO_PAST, trackRollout, UNCOMMITTED } from "../../../cli/plan/versions/tracked-rollout.ts";
+import { NO_PAST, type PastVersion, trackRollout, UNCOMMITTED } from "../../../cli/plan/versions/tracked-rollout.ts";
 import { versionsToRead } from "../../../cli/plan/versions-to-read.ts";
 import { NOTHING_WAITS, parseWaitingFile, waitingPath } from "../../../shared/promotion/waiting-file.ts";
 import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
@@ -152,7 +152,7 @@ function withPast(reading: Reading, rollout: RolloutState, built: FolderBuild, i
     newMerges: newMerges.map(({ id }) => id),
     mergedAt: isEdited || isProposed || newest === undefined ? null : (Math.floor(newest.at / 1000) + 1) * 1000,
     uneditedSince,
-    lane: readLane(log, rollout, present.commit),
+    lane: readLane(log, rollout, present),
   };
   return { ...rollout, past };
 }
@@ -184,7 +184,7 @@ function contentChanges(log: readonly Commit[], since: string): Commit[] {
   );
 }
 
-function readLane(log: readonly Commit[], rollout: RolloutState, ofVersion: string): RolloutPast["lane"] {
+function readLane(log: readonly Commit[], rollout: RolloutState, present: PastVersion): RolloutPast["lane"] {
   const { file, spec, atBase } = rollout;
   if (spec.lane === undefined) return undefined;
   if (atBase?.lane !== spec.lane || atBase.laneVersion !== spec.laneVersion) return "with new content";
@@ -194,9 +194,10 @@ function readLane(log: readonly Commit[], rollout: RolloutState, ofVersion: stri
       ?.match(/^lane.*/gm)
       ?.join();
   const written = log.findIndex((commit) => lanesIn(commit) !== lanesIn(log[0] as Commit)) - 1;
-  const since = commitsSince(log, ofVersion);
+  const since = commitsSince(log, present.commit);
   if (written < 0 || written >= since.length) return "before the version";
-  if (!hasSameFolder(log[since.length], log[written])) return "with new content";
+  const sources = log.find(({ id }) => id === present.published?.manifest.source.commit);
+  if (![log[since.length], sources].some((commit) => hasSameFolder(commit, log[written]))) return "with new content";
   return log.slice(0, written).some(({ changed }) => changed.includes(file))
     ? "before another edit"
     : "after the version";

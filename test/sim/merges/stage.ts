@@ -74,10 +74,10 @@ export interface AnnouncedStep {
 /** Returns the steps in the output of `plan` or `apply` that give a version to some rollouts. */
 export function stepsIn(output: string): AnnouncedStep[] {
   const steps = output.matchAll(/^(ROLLBACK of )?pos \S+ -> ([\w.]+).*(?:\n {2}.*)*/gm);
-  return Array.from(steps, ([text, rollback, version = ""]) => ({
-    version,
-    isRollback: rollback !== undefined,
-    starts: Array.from(text.matchAll(/^ {2}([\w-]+): \d+ sites?\b/gm), ([, name = ""]) => name),
-    text,
-  }));
+  const shared = output.match(/^The same change in .*(?:\n {2}.*)*/gm) ?? [];
+  const sharedBy = (name: string): string[] => shared.filter((lines) => lines.includes(`rollouts/${name}.yaml`));
+  return Array.from(steps, ([own, rollback, version = ""]) => {
+    const starts = Array.from(own.matchAll(/^ {2}([\w-]+): \d+ sites?\b/gm), ([, name = ""]) => name);
+    return { version, isRollback: rollback !== undefined, starts, text: [own, ...starts.flatMap(sharedBy)].join("\n") };
+  });
 }
