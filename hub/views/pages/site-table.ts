@@ -10,6 +10,7 @@ import { MAX_LISTED_BUNDLES, unusualBundles, usualVersions } from "../../../shar
 import { formatCsv } from "../../../shared/format-csv.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { hasWantedFailed, versionName } from "../../../shared/texts/labels.ts";
+import { lastOpenedWave, type Run } from "../../rollout/model/run.ts";
 import { bundleList } from "../bundles/bundle-details.ts";
 import { hasRemoved } from "../bundles/version-traits.ts";
 import { siteView } from "../sites/site-view.ts";
@@ -121,12 +122,19 @@ function troubleText(site: SiteView, { cause, bundle }: SiteSelection): string |
   return finding && `${detailOf(finding, null)}${findings.length > 1 ? ` (and ${findings.length - 1} more)` : ""}`;
 }
 
+/** Names the rollouts from which the site has the versions that it runs. */
 function whyUnusual(bundles: readonly BundleView[], { context }: FleetMoment): string {
   return bundles
+    .filter(({ digest, wanted }) => digest === wanted?.digest)
     .flatMap(
       ({ wanted }) =>
         context.runs.find(({ run }) => run.id === wanted?.run && run.target.digest.startsWith(wanted.digest)) ?? [],
     )
-    .map(({ run }) => `${run.phase.kind === "completed" ? "follows" : "was updated early by"} ${run.rollout}`)
+    .map(({ run }) => `${hasLaterSites(run) ? "was updated early by" : "follows"} ${run.rollout}`)
     .join(", ");
+}
+
+/** Sites that are held or offline in an open wave are late, which makes no other site early. */
+function hasLaterSites(run: Run): boolean {
+  return run.plan.waves.slice(lastOpenedWave(run) + 1).some(({ sites }) => sites.length > 0);
 }
