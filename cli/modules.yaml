@@ -221,6 +221,7 @@ checkout:
   - own-keys.ts
   - pinned-root.ts
   - print-commit.ts
+  - push-edits.ts
   - rollout-files.ts
   - second-key.ts
   - signing-context.ts
@@ -337,6 +338,7 @@ release:
   - run-release.ts
   - sign-corrections.ts
   - signatures/signed-before.ts
+  - take-out.ts
 
 # Read the fleet for the planner, and execute its steps.
 apply:

@@ -7,11 +7,11 @@ import { branchHead, fetchOrigin, objectId, openRepository, type Repository } fr
 import { gitText, gitTextOrNull, runGit } from "../git/run-git.ts";
 import { refuseLostMain } from "./lost-main.ts";
 
-const MAIN = "main";
+export const MAIN = "main";
 /** A clone of an empty repository has Git's default branch, whatever the server calls its own. */
-const NAMES_OF_MAIN: ReadonlySet<string> = new Set([MAIN, "master"]);
+export const NAMES_OF_MAIN: ReadonlySet<string> = new Set([MAIN, "master"]);
 /** Marks the commits that may be replaced on a branch for review. */
-const TRAILER = "Committed-with: skerry";
+export const TRAILER = "Committed-with: skerry";
 const OWN_BRANCHES = /^(?:main|trust|sites-[0-9a-f]|(?:bundles|reserved)(?:\/.*)?)$/;
 
 export interface CheckoutOptions {
@@ -60,11 +60,20 @@ export async function openCheckout(context: CliContext, options: CheckoutOptions
   });
 }
 
-async function requireReviewBranch(folder: string, branch: string): Promise<void> {
+export async function requireReviewBranch(folder: string, branch: string): Promise<void> {
   const isValid = (await gitTextOrNull(folder, ["check-ref-format", "--branch", branch])) === branch;
   if (isValid && !OWN_BRANCHES.test(branch)) return;
   throw new AppError("usage", `--branch ${branch} cannot be a branch for review`, {
     fix: "use a name such as release/pos",
+  });
+}
+
+/** `range` has the commits that the branch would lose. */
+export async function requireReplaceable(folder: string, range: string, branch: string): Promise<void> {
+  const ofPeople = ["--no-merges", "--invert-grep", `--grep=^${TRAILER}$`];
+  if ((await gitText(folder, ["rev-list", ...ofPeople, range])) === "") return;
+  throw new AppError("busy", `the branch ${branch} has commits of people, which this checkout lacks`, {
+    fix: "merge or delete the branch, or name another one with --branch",
   });
 }
 
@@ -164,7 +173,8 @@ export class Checkout {
     await this.#switchToReview();
     const remote = await branchHead(repository, branch);
     if (remote !== null && (await this.#isPushed(remote))) return;
-    if (review !== undefined && remote !== null) await this.#requireReplaceable(remote, `origin/${review}`);
+    if (review !== undefined && remote !== null)
+      await requireReplaceable(folder, `HEAD..${remote}`, `origin/${review}`);
     const lease = review === undefined ? [] : [`--force-with-lease=refs/heads/${review}:${remote ?? ""}`];
     const head = (await objectId(folder, "HEAD")) ?? "HEAD";
     const push = () =>
@@ -206,7 +216,7 @@ export class Checkout {
       await this.push();
       this.#context.print(`merge the branch ${review} to bring these changes to the sites`);
     } else if (remote !== null) {
-      await this.#requireReplaceable(remote, `origin/${review}`);
+      await requireReplaceable(folder, `HEAD..${remote}`, `origin/${review}`);
       const ref = `refs/heads/${review}`;
       await pushToOrigin(
         repository,
@@ -258,15 +268,7 @@ export class Checkout {
     const { folder } = this.repository;
     if (review === undefined || (await gitText(folder, ["branch", "--show-current"])) === review) return;
     const local = await gitTextOrNull(folder, ["rev-parse", "--verify", "--quiet", `refs/heads/${review}`]);
-    if (local !== null) await this.#requireReplaceable(local, review);
+    if (local !== null) await requireReplaceable(folder, `HEAD..${local}`, review);
     await runGit(folder, ["checkout", "--quiet", "-B", review]);
-  }
-
-  async #requireReplaceable(commit: string, branch: string): Promise<void> {
-    const ofPeople = ["--no-merges", "--invert-grep", `--grep=^${TRAILER}$`];
-    if ((await gitText(this.repository.folder, ["rev-list", ...ofPeople, `HEAD..${commit}`])) === "") return;
-    throw new AppError("busy", `the branch ${branch} has commits of people, which this checkout lacks`, {
-      fix: "merge or delete the branch, or name another one with --branch",
-    });
   }
 }

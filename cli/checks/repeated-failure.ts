@@ -72,7 +72,7 @@ export function checkRepeatedFailure(version: VersionToCheck, facts: CheckFacts)
     if (hasNewValues(version, run, facts) || mayCure(version, failed, run))
       return kept.length === 0 ? {} : { effects: [`${failure}. This version ${keeps}tries it again`] };
     const message = `${failure}. ${after.manifest.version} ${keeps}changes nothing that could cure the failure, so further sites would fail`;
-    const fix = `correct the failure, or run \`skerry revert ${run.bundle} --reason TEXT\` and take the change out of main first`;
+    const fix = `correct the failure, or run \`skerry revert ${run.bundle} --reason TEXT\` first`;
     return { harms: [{ kind: "repeated-failure", subject: run.version, message, fix }] };
   });
   return mergeFindings(found);

@@ -3,7 +3,7 @@
 import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { keptChanges } from "../../shared/promotion/stopped-changes.ts";
-import { sourceRevertCommand } from "../../shared/texts/source-revert.ts";
+import { takeOutCommand } from "../../shared/texts/source-revert.ts";
 import type { Harm } from "../build/harms.ts";
 import type { Findings } from "./findings.ts";
 import type { Baseline, VersionToCheck } from "./version-to-check.ts";
@@ -43,7 +43,7 @@ export function checkRevertedChanges(version: VersionToCheck): Findings {
 }
 
 /**
- * `bundle revert` fits only while `main` has the stopped version's changes. That is so if the
+ * `skerry revert` fits only while `main` has the stopped version's changes. That is so if the
  * rollout file still names the version, or if this version lacks nothing of it.
  */
 function adviceFor(version: VersionToCheck, { stopped, good }: Baseline["stops"][number]): string {
@@ -55,13 +55,11 @@ function adviceFor(version: VersionToCheck, { stopped, good }: Baseline["stops"]
   const hasAll = keptChanges(after, whole).length === keptChanges(stopped, whole).length;
   if (!hasAll && (baseline.named === null || !isStopped(baseline, baseline.named)))
     return `accept the change if it was harmless, and was only reverted together with others. Otherwise ${removalAdvice(version)}`;
-  const versions = baseline.stops
-    .map((each) => each.stopped.manifest)
-    .filter(({ seq }) => seq > base.manifest.seq)
-    .toSorted((a, b) => a.seq - b.seq)
-    .map((each) => each.version);
-  const command = sourceRevertCommand({ bundle: after.manifest.name, versions, to: base.manifest.version });
-  return `take it out of main with \`${command}\``;
+  // The command would also revert a later version that nobody has stopped.
+  const { named } = baseline;
+  if (named !== null && named.manifest.seq > base.manifest.seq && !isStopped(baseline, named))
+    return removalAdvice(version);
+  return `take it out of main with ${takeOutCommand({ bundle: after.manifest.name, to: base.manifest.version })}`;
 }
 
 function isStopped({ stops }: Baseline, { manifest }: VersionToCheck["after"]): boolean {

@@ -83,6 +83,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   revert: [
     'skerry revert pos --reason "receipts have no VAT"',
+    'skerry revert pos --reason "receipts have no VAT" --branch revert/pos',
     'skerry revert pos --to 1.4.0 --reason "1.4.1 has the same fault"',
   ],
   "rollout abort": ['skerry rollout abort pos --reason "1.4.3 replaces it"'],

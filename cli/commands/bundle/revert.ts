@@ -1,15 +1,11 @@
 import { Command } from "commander";
 import { AppError } from "../../../shared/errors.ts";
-import { listFirst } from "../../../shared/list-first.ts";
 import { type CheckoutOptions, openCheckout } from "../../checkout/checkout.ts";
 import { saveDraft } from "../../checkout/draft.ts";
 import type { CliContext } from "../../context.ts";
 import { gitText } from "../../git/run-git.ts";
-import { confirm } from "../../output/confirm.ts";
-import { otherReaders, revertedSources } from "../../release/revert-sources.ts";
+import { chooseEdits, failIfChangeStays, planTakeOut, revertedNames, takeOutTitle } from "../../release/take-out.ts";
 import { withMessageOption } from "../options.ts";
-
-const NAMED_FILES = 3;
 
 interface RevertOptions extends CheckoutOptions {
   to: string;
@@ -18,7 +14,7 @@ interface RevertOptions extends CheckoutOptions {
 
 export function bundleRevertCommand(context: CliContext): Command {
   const command = new Command("revert")
-    .description("take the changes of reverted versions out of main, in one commit; needs no key and no hub")
+    .description("only take the changes of these versions out of main, without a hub; `skerry revert` also does that")
     .argument("<name>", "name of the application")
     .argument("<version...>", "versions that were reverted")
     .requiredOption("--to <version>", "version to which they were reverted")
@@ -34,10 +30,8 @@ export function bundleRevertCommand(context: CliContext): Command {
         fix: "run `git pull --rebase --autostash origin main`, and this command again",
       });
     }
-    const all = await revertedSources(repository, { bundle, versions, to: options.to });
-    const readers = await otherReaders(repository, bundle, [...all.keys()]);
-    const staying = (await mayRestoreShared(context, readers, options)) ? new Map<string, string[]>() : readers;
-    const edits = new Map([...all].filter(([file]) => !staying.has(file)));
+    const takeOut = await planTakeOut(repository, { bundle, versions, to: options.to });
+    const edits = await chooseEdits(context, takeOut, options.withShared === true);
     const files = [...edits.keys()];
     const [edited] = files.length === 0 ? [] : await checkout.changedFiles(files);
     if (edited !== undefined) {
@@ -47,32 +41,9 @@ export function bundleRevertCommand(context: CliContext): Command {
       });
     }
     await saveDraft({ folder, edits }, context.journal);
-    // `skerry apply` recognizes a revert by this title.
-    if (files.length > 0) await checkout.commit(files, `Revert "${bundle} ${versions.join(", ")}"`);
-    else if (staying.size === 0) context.print(`this checkout has no change of ${bundle} ${versions.join(", ")}`);
+    if (files.length > 0) await checkout.commit(files, takeOutTitle(takeOut));
+    if (takeOut.edits.size === 0) context.print(`this checkout has no change of ${revertedNames(takeOut)}`);
     await checkout.push();
-    if (staying.size === 0) return;
-    context.printError(
-      `A change of ${bundle} ${versions.join(", ")} is still in ${describeShared(staying)}. To take it out of all these bundles, run this command again with --with-shared. To keep it, release ${bundle} with \`--accept reverted:${versions.at(-1)}\`.`,
-    );
-    context.setExitCode(1);
+    failIfChangeStays(context, takeOut, edits);
   });
-}
-
-type Readers = ReadonlyMap<string, readonly string[]>;
-
-async function mayRestoreShared(
-  context: CliContext,
-  readers: Readers,
-  { withShared }: RevertOptions,
-): Promise<boolean> {
-  if (readers.size === 0 || withShared) return true;
-  const question = `Also restore ${describeShared(readers)}? That takes the change out of these bundles too.`;
-  return context.isInteractive === true && (await confirm(context, question));
-}
-
-function describeShared(readers: Readers): string {
-  const names = [...new Set([...readers.values()].flat())];
-  const read = names.length === 1 ? "reads" : "read";
-  return `${listFirst([...readers.keys()], NAMED_FILES)}, which ${listFirst(names, NAMED_FILES)} also ${read}`;
 }

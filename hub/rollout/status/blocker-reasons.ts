@@ -1,6 +1,5 @@
 /** This part of the table of reasons has those that come from people, files and other rollouts. */
 import { listFirst } from "../../../shared/list-first.ts";
-import { sourceRevertCommand } from "../../../shared/texts/source-revert.ts";
 import { formatProgress } from "../../../shared/texts/time-text.ts";
 import { isRollbackRun } from "../model/purpose.ts";
 import type { Reason, ReasonKind } from "../model/reason.ts";
@@ -76,10 +75,9 @@ export const BLOCKER_REASONS = {
     ...FAILING,
     meaning: "The version still has a change of a reverted or aborted version",
     cause: keptChange,
-    remedy: ({ stopped, good }, run) => {
-      const takeOut = sourceRevertCommand({ bundle: run.target.bundle, versions: stopped, to: good });
-      return `Take the change out of main with \`${takeOut}\`, and release again. If it is wanted, run ${command("resume", run)}`;
-    },
+    // `skerry revert` would also take out what is new in this version.
+    remedy: (_, run) =>
+      `Take that change out of main, and release again. If it is wanted, run ${command("resume", run)}`,
     // The names of objects and fields are content, which needs a role for all sites.
     limited: ({ stopped, good, changes }, own) =>
       own.seesWholeBundle ? null : { stopped, good, changes: changes && [] },

@@ -1,4 +1,4 @@
-/** Types the command with which `skerry revert` ends, and merges its commit. */
+/** `skerry bundle revert` finds the same edits as `skerry revert`, and needs no hub for them. */
 import { renameSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -136,6 +136,15 @@ test("a file that another bundle reads is restored only on request", async () =>
   expect(clone.git("show", `HEAD:${TILL}`)).toContain("replicas: 2");
   expect(clone.read(MENU)).toContain("salad");
 
+  clone.replies = ["n"];
+  expect(await revert()).toMatchObject({ code: 1, text: expect.stringContaining("Also restore common/menu.yaml") });
+  expect(clone.read(MENU)).toContain("salad");
+  clone.replies = ["y"];
+  expect(await revert()).toMatchObject({ code: 0 });
+  expect(clone.git("show", `HEAD:${MENU}`)).toContain("soup");
+
+  clone.git("reset", "--quiet", "--hard", "HEAD~");
+  clone.replies = undefined;
   expect(await revert("--with-shared")).toMatchObject({ code: 0 });
   expect(clone.git("show", `HEAD:${MENU}`)).toContain("soup");
 });

@@ -107,16 +107,23 @@ describe("a reverted change", () => {
     { stopped: bad, good },
   ];
 
-  it("is refused for each stop, and `bundle revert` is advised while main has it", () => {
+  it("is refused for each stop, and `skerry revert` is advised while main has it", () => {
     const version = update(good, pos(4, [till("2", "384Mi"), service("till")]), { named: both, stops });
     expect(refused(version)).toEqual(["reverted:1.3.0", "reverted:1.2.0"]);
-    expect(refusalText(version)).toContain("`skerry bundle revert pos 1.2.0 1.3.0 --to 1.1.0`");
+    expect(refusalText(version)).toContain("`skerry revert pos --to 1.1.0 --reason TEXT`");
+  });
+
+  it("does not advise a command that would also revert a later version", () => {
+    const later = pos(4, [till("2", "384Mi"), service("till")]);
+    const version = update(good, pos(5, [till("2", "384Mi"), service("other")]), { named: later, stops });
+    expect(refusalText(version)).toContain("take that change out of bundles/pos");
+    expect(refusalText(version)).not.toContain("skerry revert");
   });
 
   it("leads with the acceptance if it returns alone after it has left main", () => {
     const version = update(good, pos(4, [till("1", "384Mi")]), { stops });
     expect(refusalText(version)).toMatch(/memory; accept the change if it was harmless/);
-    expect(refusalText(version)).not.toContain("bundle revert");
+    expect(refusalText(version)).not.toContain("skerry revert");
     expect(refused(accepting(version, "reverted:1.3.0"))).toEqual([]);
   });
 

@@ -112,8 +112,7 @@ test("after a revert, a release is refused until the bad change has left main", 
   pos = "pos-in-git";
   await shops.install(pos, "old");
   await play("complete 1.0.1");
-  const [command] =
-    /skerry bundle revert .*/.exec(await shops.operator.must(`skerry revert ${pos} --reason bad`)) ?? [];
+  const [command] = /skerry revert [^`]*/.exec(await shops.operator.must(`skerry revert ${pos} --reason bad`)) ?? [];
   await type(`sed -i s/usual/other/ bundles/${pos}/bundle.yaml`);
   expect(await shops.operator.must(`! skerry release ${pos} 2>&1`)).toContain("--accept reverted:1.0.1");
   await type(`${command} --push`);

@@ -64,7 +64,7 @@ test.each(["revert", "abort"] as const)("after `%s`, a version with the same cha
   expect(lab.view("pos-3")).toMatchObject({
     phase: "paused",
     words: expect.stringMatching(/1\.2\.0 still has a change of 1\.1\.0.*ConfigMap shop\/till \/data\/vat/),
-    next: expect.stringMatching(/skerry bundle revert pos 1\.1\.0 --to 1\.0\.0.*skerry rollout resume pos/),
+    next: expect.stringMatching(/out of main.*skerry rollout resume pos/),
   });
 });
 

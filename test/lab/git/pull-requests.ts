@@ -29,6 +29,8 @@ export class Clone {
   env: Record<string, string> = {};
   /** This is the standard input of `skerry`. */
   input = "";
+  /** If this is set, a person at a terminal gives these replies, one for each question. */
+  replies: string[] | undefined;
   journal: Journal = () => {};
 
   constructor(folder: string) {
@@ -60,7 +62,13 @@ export class Clone {
     const print = (line: string): void => void lines.push(line);
     const { folder, env, journal } = this;
     const readHidden = async (): Promise<Buffer> => Buffer.from(this.input);
-    const code = await runSkerry(args, { folder, env, journal, now: Date.now(), print, printError: print, readHidden });
+    const readLine = async (question: string): Promise<string> => {
+      const reply = this.replies?.shift() ?? "";
+      print(question + reply);
+      return reply;
+    };
+    const input = { readHidden, ...(this.replies && { readLine, isInteractive: true }) };
+    const code = await runSkerry(args, { folder, env, journal, now: Date.now(), print, printError: print, ...input });
     return { code, text: lines.join("\n") };
   }
 }
