@@ -5,7 +5,7 @@ import { AppError, allErrorsIn } from "../../../shared/errors.ts";
 import { kindAndNameOf } from "../../../shared/kubernetes/kube-object.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
 import { type BundleFolder, filesBelow } from "../../git/repository.ts";
-import { gitTextOrNull, runGit } from "../../git/run-git.ts";
+import { gitTextOrNull } from "../../git/run-git.ts";
 import type { BundleSource } from "../bundle-source.ts";
 import { LOCKED_GIT } from "../content/git-source.ts";
 import { LOCKED_CHARTS } from "../content/locked-chart.ts";
@@ -95,7 +95,8 @@ function commitAdvice(path: string): string {
 async function ignoredFiles(bundle: BundleFolder): Promise<Rules> {
   const { folder, path } = bundle;
   const paths = await sourcePaths(bundle);
-  const listed = await runGit(folder, [
+  // This fails in a repository without a work tree, which has no ignored files either.
+  const listed = await gitTextOrNull(folder, [
     "ls-files",
     "-z",
     "--others",
@@ -105,8 +106,7 @@ async function ignoredFiles(bundle: BundleFolder): Promise<Rules> {
     ...paths,
   ]);
   const copies = [LOCKED_GIT, LOCKED_CHARTS].map((name) => `${path}/${name}/`);
-  const ignored = listed
-    .toString()
+  const ignored = (listed ?? "")
     .split("\0")
     .filter((file) => file !== "" && !LITTER.test(file) && !copies.some((copy) => file.startsWith(copy)));
   if (ignored.length === 0) return new Map();

@@ -55,7 +55,7 @@ export interface RunAgainstStops {
   kept: (StoppedVersion & { changes: readonly string[] | null })[];
 }
 
-/** A run that has passed all waves is not judged again, and a stop of its own version holds it. */
+/** A run that has passed all waves is not judged again. */
 export function runAgainstStops(run: Run, history: History, now: number): RunAgainstStops {
   const { stopChecks, rollout, spec, stage, target } = run;
   const found: RunAgainstStops = { due: [], kept: [] };
@@ -63,12 +63,24 @@ export function runAgainstStops(run: Run, history: History, now: number): RunAga
   if (stage.kind === "completed" || isFinal(run) || isStopped(run)) return found;
   const after = (spec.after ?? []).map((each) => each.rollout);
   for (const stop of stoppedVersions(history, { rollout, after }, now)) {
-    if (stop.stopped.digest === target.digest || stop.good.digest === target.digest) continue;
+    if (stop.good.digest === target.digest) continue;
+    if (stop.stopped.digest === target.digest && isBlockedByStop(target, after, history)) continue;
     const changes = stopChecks.find(({ version }) => version === stop.stopped.version)?.kept;
     if (changes === undefined) found.due.push(stop);
     else if (changes === null || changes.length > 0) found.kept.push({ ...stop, changes });
   }
   return found;
+}
+
+/**
+ * A stop of the same content blocks a run by itself if it has the same values, or comes from a
+ * rollout in `after`. A rollout with other values would otherwise go on with that content.
+ */
+function isBlockedByStop({ digest, values }: Target, after: readonly string[], { stops }: History): boolean {
+  const ofContent = [...stops.values()].flat().filter(({ target }) => target.digest === digest);
+  return ofContent.some(
+    ({ target, rollouts }) => target.values === values || rollouts.some((name) => after.includes(name)),
+  );
 }
 
 /**

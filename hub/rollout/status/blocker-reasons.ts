@@ -128,6 +128,7 @@ export const BLOCKER_REASONS = {
 } satisfies Partial<Rows<ReasonKind>>;
 
 function keptChange({ stopped, changes }: Reason<"stopped-change">, version: string): string {
+  if (stopped.join() === version) return `because another rollout has reverted or aborted ${version} with other values`;
   const others = `${stopped.join(" and ")}, which ${stopped.length === 1 ? "was" : "were"} reverted or aborted`;
   if (changes === null) return `because ${version} may have a change of ${others}, and the hub cannot read their files`;
   const names = changes.length === 0 ? "" : `: ${listFirst(changes, NAMED_CHANGES)}`;

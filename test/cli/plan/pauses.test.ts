@@ -1,5 +1,17 @@
 import { expect, test } from "vitest";
-import { approve, command, dayPasses, job, merge, plan, play, playStaged, type Step, ship } from "./scripted-team.ts";
+import {
+  approve,
+  command,
+  dayPasses,
+  job,
+  merge,
+  plan,
+  play,
+  playStaged,
+  type Step,
+  setOnline,
+  ship,
+} from "./scripted-team.ts";
 
 const LANE = { lines: { lane: "emergency" } };
 const STAYS = /^waiting: a person has paused the run pos-2, and the pause stays for the new version/m;
@@ -22,4 +34,16 @@ test("a version that a person writes into the file ends the pause, as the plan s
   expect((await playStaged([...paused, plan({}, promotion)])).output).toMatch(ENDS);
   const team = await playStaged([...paused, merge({}, promotion), job(), dayPasses]);
   expect(await team.sitesWith("m2")).toBe(4);
+});
+
+test("a rollout with other values pauses when another one stops their version, and resume goes on", async () => {
+  const sideBySide = { staging: { sites: { env: "staging" } }, pos: { sites: { env: "prod" } } };
+  const abortStaging: Step = ({ stage }) => stage.command({ verb: "abort", rollout: "staging" });
+  const ownValues = [setOnline("s-0", false), merge({}, { lines: { values: "{ BANNER: w1 }" } }), dayPasses];
+  const team = await play([...ownValues, ship({ vat: "m2" }), abortStaging, dayPasses], sideBySide);
+  expect(await team.production()).toMatchObject({ run: { version: "1.1.1", phase: "paused" } });
+  expect(await team.sitesWith("m2")).toBe(1);
+  await command("resume")(team);
+  await dayPasses(team);
+  expect(await team.sitesWith("m2")).toBe(3);
 });

@@ -181,6 +181,8 @@ export class Oracle {
       lane.versions.add(version);
       lane.isOpen = false;
     }
+    // A lane whose fix was taken back before its release is left for the file's own version.
+    if (lane?.isOpen && this.contentOf(version).join() === this.folder.join()) lane.versions.add(version);
     const mayHurry = lane?.versions.has(run.version) === true;
     demand(!run.isEmergency || mayHurry, "lanes", `${run.version} takes the emergency lane in ${name}`);
     // A lane has done its work once the run has begun.
