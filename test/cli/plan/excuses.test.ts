@@ -66,6 +66,18 @@ describe.each([
       ["reverted"],
     ],
     [
+      "a stop covers the unfinished versions before it, also if no completed version is left",
+      [
+        command("revert"),
+        ship({ timeout: "m1" }),
+        ship({ vat: "m2" }),
+        ship({ motto: "m3" }),
+        command("abort"),
+        ship({ motto: "m4" }, marked),
+      ],
+      ["reverted"],
+    ],
+    [
       "an acceptance ends with its version, also if that was rolled back",
       [...MOVED, ship({ claim: "first" }, { message: REVERT }), ship({ claim: "m2" }, marked)],
       ["loss"],
