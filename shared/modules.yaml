@@ -144,6 +144,7 @@ messages:
   - polled-stream.ts
   - protocol.ts
   - relayed-documents.ts
+  - repair-refusal.ts
   - report.ts
   - scaled-workloads.ts
   - site-logs.ts
@@ -352,6 +353,7 @@ texts:
   - revert-advice.ts
   - revert-text.ts
   - run-headline.ts
+  - search-terms.ts
   - site-health.ts
   - site-reason.ts
   - site-words.ts

@@ -5,6 +5,7 @@ import { formatCount } from "./labels.ts";
 import { atTime } from "./time-text.ts";
 
 const MAX_VERSIONS = 4;
+const MAX_ROLLOUTS = 3;
 
 /** Says in one or two sentences where a commit is, and when it can be everywhere. */
 export function commitSentence(commit: CommitView, now: number): string {
@@ -24,7 +25,10 @@ function reachSentence({ stages }: CommitView, now: number): string {
     failed ? `${formatCount(failed, "site")} in ${rollout}` : [],
   );
   const failure = failures.length === 0 ? "" : `It has failed at ${failures.join(" and ")}. `;
-  return `${failure}It runs at ${counts.join(", ")}. ${outlook(open, now)}`;
+  const reach = `${failure}It runs at ${counts.join(", ")}.`;
+  const stopped = stages.flatMap(({ state, rollout }) => (state === "stopped" ? rollout : []));
+  if (stopped.length === 0) return `${reach} ${outlook(open, now)}`;
+  return `It was reverted or aborted in ${listFirst(stopped, MAX_ROLLOUTS)}. ${reach}`;
 }
 
 function outlook(open: readonly CommitStage[], now: number): string {

@@ -23,8 +23,3 @@ export interface SiteAction {
   /** The Job, rendered for this site. */
   template: KubeObject;
 }
-
-/** A hub must not make an update fail, or stop it halfway. */
-export function refusalWhileMoving({ bundle }: OperableBundle): string {
-  return `an update or rollback of ${bundle} is under way: try again when it has ended`;
-}

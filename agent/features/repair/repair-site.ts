@@ -1,10 +1,16 @@
 import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
+import {
+  forbiddenRepairs,
+  mayHubEnd,
+  type Repair,
+  repairRefusal,
+} from "../../../shared/contract/messages/repair-refusal.ts";
 import type { OperationResult, RepairRequest } from "../../../shared/contract/messages/site-operation.ts";
 import { formatRef } from "../../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { type Kube, KubeError } from "../../kube/kube.ts";
 import { matchesWorkload, namesOf } from "../logs/select-logs.ts";
-import { type OperableBundle, refusalWhileMoving } from "../operations/operable-bundle.ts";
+import type { OperableBundle } from "../operations/operable-bundle.ts";
 import { activeSuspensions, restartLimit, type Suspension, suspendLimit } from "../operations/operation-history.ts";
 import type { OperationTracker } from "../operations/operation-tracker.ts";
 import { healthAfterRestart, restartWorkload, whyNoRestart } from "./restart-workload.ts";
@@ -44,9 +50,8 @@ async function restart(
   const [found] = matching;
   if (found === undefined) return { refused: `no such workload; the site can restart ${namesOf(workloads) || "none"}` };
   if (matching.length > 1) return { refused: `name one of these workloads: ${namesOf(matching)}` };
-  if (found.allowed?.restart !== true) return { refused: notAllowed(found, "restarts", "restart") };
-  if (found.ownerRefusal != null) return { refused: found.ownerRefusal };
-  if (found.isMoving) return { refused: refusalWhileMoving(found) };
+  const refused = refusalOf("restart", found);
+  if (refused !== null) return { refused };
   const { bundle, ref } = found;
   const { kind, namespace, name } = ref;
   const title = `${kind} ${namespace}/${name}`;
@@ -72,9 +77,8 @@ function suspend(
   const results = sources.map((source) => {
     const { bundle, allowed } = source;
     const allowedMs = durationMs(allowed?.suspendAtMost ?? "0");
-    if (allowedMs === 0) return { isDone: false, message: notAllowed(source, "a suspension", "suspendAtMost") };
     const wanted = { bundle, by: "hub", note: request.note, forMs: durationMs(request.for), allowedMs } as const;
-    const refusal = source.isMoving ? refusalWhileMoving(source) : suspendLimit(tracker.update(), wanted);
+    const refusal = refusalOf("suspend", source) ?? suspendLimit(tracker.update(), wanted);
     if (refusal === null) tracker.suspend(wanted);
     return { isDone: refusal === null, message: refusal ?? tracker.message(bundle) ?? "" };
   });
@@ -82,9 +86,8 @@ function suspend(
   return { words: results.map(({ isDone, message }) => (isDone ? message : `not suspended: ${message}`)).join("; ") };
 }
 
-/** The end of a suspension undoes emergency edits, so the hub can end only its own suspensions. */
 function resume({ bundles }: Request<"resume">, { tracker }: RepairDeps): OperationResult {
-  const isMeant = ({ by, bundle }: Suspension) => by === "hub" && (bundles?.includes(bundle ?? "") ?? true);
+  const isMeant = (each: Suspension) => mayHubEnd(each) && (bundles?.includes(each.bundle ?? "") ?? true);
   const ended = activeSuspensions(tracker.update()).filter(isMeant);
   if (ended.length > 0) tracker.resume(isMeant);
   const left = tracker.message();
@@ -93,6 +96,6 @@ function resume({ bundles }: Request<"resume">, { tracker }: RepairDeps): Operat
   return { words: `the hub's suspension of ${ended.map(({ bundle }) => bundle).join(", ")} has ended${still}` };
 }
 
-function notAllowed({ bundle, version }: OperableBundle, what: string, key: string): string {
-  return `${bundle} ${version} does not allow ${what} at this site: its owners must sign a version with \`repair.${key}\``;
+function refusalOf(repair: Repair, source: OperableBundle): string | null {
+  return repairRefusal(repair, { ...source, forbidden: forbiddenRepairs(source.allowed) });
 }

@@ -2,6 +2,7 @@
 
 import type { CommitList, CommitStage, CommitState } from "../../../shared/contract/api/commits.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { searchTerms } from "../../../shared/texts/search-terms.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { MainCommit } from "../../repository/repository-state.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
@@ -36,8 +37,9 @@ export function findCommits(search: string, snapshot: Snapshot, isLimited: boole
   const changed = changedFolders(facts);
   const started = new Set(facts.rollouts.flatMap(({ runs }) => runs.map(({ commit }) => commit)));
   const names = knownVersions(snapshot);
+  const terms = searchTerms(search.toLowerCase());
   const commits = snapshot.mainCommits
-    .filter((commit) => matches(commit, search.trim().toLowerCase()))
+    .filter((commit) => matches(commit, terms))
     .filter(({ id }) => !isLimited || changed.has(id) || started.has(id))
     .slice(0, MAX_COMMITS)
     .map((commit) => {
@@ -71,7 +73,8 @@ function factsOf(snapshot: Snapshot): Facts {
   };
 }
 
-function matches({ id, version, author, links }: MainCommit, search: string): boolean {
+function matches({ id, version, author, links }: MainCommit, terms: readonly string[]): boolean {
+  const search = terms.join(" ");
   const brought = links?.brought ?? [];
   const ids = [id, links?.merged ?? "", ...brought.map((each) => each.id)];
   if (search.length >= 4 && ids.some((each) => each.startsWith(search))) return true;
@@ -79,7 +82,7 @@ function matches({ id, version, author, links }: MainCommit, search: string): bo
     [version, links?.title, links?.body, author?.name].join(" "),
     ...brought.map(({ subject }) => subject),
   ];
-  return texts.some((text) => search.split(/\s+/).every((word) => text.toLowerCase().includes(word)));
+  return texts.some((text) => terms.every((term) => text.toLowerCase().includes(term)));
 }
 
 /** Has for each bundle the folders that a commit has changed. A hotfix has a folder of its own. */
