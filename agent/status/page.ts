@@ -53,7 +53,7 @@ function siteFacts(status: Status): string {
   const { joining, held, waiting = [] } = status;
   // This value tells the script which form the page has, so that it can reload the page when that
   // changes.
-  const form = joining !== undefined ? "none" : held === null ? "no" : "yes";
+  const form = joining !== undefined ? "none" : held === null ? "no" : (held.byLease ?? "yes");
   const updates = waiting.map((update) =>
     update.kind === undefined
       ? card(update.bundle, update.version, "", waitingRows(update))
@@ -185,13 +185,7 @@ function card(bundle: string, version: string, label: string, rows: readonly Row
 }
 
 function holdForm({ held, owner }: Status): string {
-  if (held !== null) {
-    const { words, heldForSeconds, leftSeconds } = held;
-    const end =
-      leftSeconds === null ? "lasts until you end it" : `ends in ${formatDuration(leftSeconds)} at the latest`;
-    return `<p>Updates have been on hold for ${formatDuration(heldForSeconds)}: ${escaped(words)}. The hold ${end}.</p>
-<form method="post" action="/release"><button>End the hold</button></form>`;
-  }
+  if (held !== null) return releaseForm(held);
   const durations = HOLD_TIMES.map(([value, label]) => `<option value="${value}">${label}</option>`).join("");
   const stopped = owner === undefined ? "no new version starts" : "no new version, restart or action starts";
   return `<p class="soft">During a hold ${stopped}. What runs is still watched and repaired.</p>
@@ -200,6 +194,23 @@ function holdForm({ held, owner }: Status): string {
 <label>Duration<select name="for">${durations}</select></label>
 <button>Hold updates</button>
 </form>`;
+}
+
+const BY_LEASE = {
+  only: "A program in the cluster has asked for this hold, and only that program can end it early.",
+  also: "A program in the cluster has asked for a hold too. That hold stays if you end the others.",
+} as const;
+
+function releaseForm({ words, heldForSeconds, leftSeconds, byLease }: NonNullable<Status["held"]>): string {
+  const openEnd = byLease === undefined ? "lasts until you end it" : "has no set end";
+  const end = leftSeconds === null ? openEnd : `ends in ${formatDuration(leftSeconds)} at the latest`;
+  const parts = [
+    `<p>Updates have been on hold for ${formatDuration(heldForSeconds)}: ${escaped(words)}. The hold ${end}.</p>`,
+  ];
+  if (byLease !== undefined) parts.push(`<p>${BY_LEASE[byLease]}</p>`);
+  const label = byLease === undefined ? "End the hold" : "End the other holds";
+  if (byLease !== "only") parts.push(`<form method="post" action="/release"><button>${label}</button></form>`);
+  return parts.join("\n");
 }
 
 const HOLD_TIMES = [

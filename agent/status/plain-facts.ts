@@ -106,7 +106,7 @@ const WAITS = {
 } as const;
 
 /** Lists what separates a bundle from the newest version, as its owners have signed it. */
-function pendingWork(status: BundleStatus, { suspended }: Status): Fact[] {
+function pendingWork(status: BundleStatus, { suspended, hub }: Status): Fact[] {
   const { bundle, version, wanted, newer, blocked, images, objects, isStopped } = status;
   const facts: Fact[] = [];
   if (isStopped)
@@ -121,6 +121,11 @@ function pendingWork(status: BundleStatus, { suspended }: Status): Fact[] {
   else if (blocked !== undefined || (version === null && status.waitingOn !== null))
     facts.push({ tone: "warn", text: `${update} cannot start yet` });
   else if (wanted !== null) facts.push({ tone: "moving", text: `${update} has not started yet` });
+  else if (newer !== undefined && hub?.connected === false)
+    facts.push({
+      tone: "held",
+      text: `This site has downloaded ${bundle} ${newer}, but cannot ask whether to start it`,
+    });
   else if (newer !== undefined)
     facts.push({ tone: "held", text: `The operator has not given ${bundle} ${newer} to this site` });
   return facts;

@@ -6,7 +6,7 @@ import { LiveState } from "../../observe/live-state.ts";
 import type { AgentStore, HoldRequest, MaintenanceHold } from "../../store/store.ts";
 import { type HoldFiles, readHoldRequests, watchHoldFiles } from "./hold-files.ts";
 import { HOLD_LEASE_SELECTION, HoldLease, leaseFingerprint } from "./hold-lease.ts";
-import { countAhead, holdMessage, remainingMs, updateHold } from "./maintenance-hold.ts";
+import { countAhead, currentRequests, holdMessage, remainingMs, updateHold } from "./maintenance-hold.ts";
 
 /**
  * Changes of the files are watched. This poll finds those that no watch reports, such as a change
@@ -27,6 +27,8 @@ export interface HeldStatus {
   heldForSeconds: number;
   /** The time until the hold ends by itself. It is null only at a site with `owner`. */
   leftSeconds: number | null;
+  /** Is set if the Lease is the only request, or one of several. Only its holder can end it. */
+  byLease?: "only" | "also";
 }
 
 interface HoldTrackerOptions {
@@ -161,11 +163,14 @@ export function holdStatus(hold: MaintenanceHold | null, maxMs: number): HeldSta
   const leftMs = remainingMs(hold, maxMs);
   if (hold === null || leftMs === 0) return null;
   const seconds = (ms: number) => Math.round(ms / 1000);
-  return {
+  const status: HeldStatus = {
     words: holdMessage(hold),
     heldForSeconds: seconds(hold.spentMs),
     leftSeconds: Number.isFinite(leftMs) ? seconds(leftMs) : null,
   };
+  const requests = currentRequests(hold);
+  if (requests.some(({ by }) => by === "lease")) status.byLease = requests.length === 1 ? "only" : "also";
+  return status;
 }
 
 /**

@@ -44,12 +44,18 @@ export function countAhead({ spentMs, asks, ...rest }: MaintenanceHold, aheadMs:
   };
 }
 
+/** Returns the requests whose own time is not over. */
+export function currentRequests({ asks }: MaintenanceHold): MaintenanceHold["asks"] {
+  return asks.filter(({ forMs, spentMs }) => forMs === null || spentMs < forMs);
+}
+
 /** A report allows no longer text. */
 const MAX_MESSAGE_LENGTH = 200;
 
 /** Lists the reasons of the current requests, and where each request comes from. */
-export function holdMessage({ asks }: MaintenanceHold): string {
-  const current = asks.filter(({ forMs, spentMs }) => forMs === null || spentMs < forMs);
-  const reasons = current.map(({ by, reason }) => `${reason === "" ? "no reason given" : reason} (${by})`);
+export function holdMessage(hold: MaintenanceHold): string {
+  const reasons = currentRequests(hold).map(
+    ({ by, reason }) => `${reason === "" ? "no reason given" : reason} (${by})`,
+  );
   return reasons.join("; ").slice(0, MAX_MESSAGE_LENGTH).toWellFormed();
 }

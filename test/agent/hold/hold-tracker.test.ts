@@ -55,6 +55,16 @@ describe("a held site", () => {
     ]);
   });
 
+  it("says whether the Lease holds it alone, which is so once another request has run out", () => {
+    const { clock, requests, tracker } = startTracker();
+    requests.files = [sale];
+    requests.lease = lease;
+    tracker.check();
+    expect(tracker.status()?.byLease).toBe("also");
+    clock.advance(3 * HOUR);
+    expect(tracker.status()?.byLease).toBe("only");
+  });
+
   it("notices a request that no watch reports within a minute", () => {
     const { clock, requests, tracker } = startTracker();
     clock.advance(HOUR);

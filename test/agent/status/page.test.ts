@@ -98,6 +98,23 @@ describe("the page", () => {
     expect(page("sick")).not.toMatch(/failed-before|not-on-disk/);
   });
 
+  it.each([
+    [{}, ["End the hold"], false],
+    [{ byLease: "also" }, ["End the other holds"], true],
+    [{ byLease: "only" }, [], true],
+  ] as const)("offers to end only the holds that it can end: %o", (lease, buttons, namesProgram) => {
+    const html = renderPage(siteAt({ held: { words: "sale", heldForSeconds: 5, leftSeconds: null, ...lease } }));
+    expect(html.match(/(?<=<button>)[^<]+/g) ?? []).toEqual(buttons);
+    expect(html.includes("A program in the cluster")).toBe(namesProgram);
+    expect(html.includes("until you end it")).toBe(!namesProgram);
+  });
+
+  it("does not claim to know what the operator has assigned while the site is cut off", () => {
+    const html = renderPage({ ...(SCENES["cutOff"] ?? siteAt()), bundles: [bundleAt({ newer: "1.5.0" })] });
+    expect(html).toContain("This site has downloaded pos 1.5.0, but cannot ask whether to start it");
+    expect(html).not.toContain("has not given");
+  });
+
   it("leads with what the owner wants to know, and folds the numbers away", () => {
     const [shown = "", folded] = page("approval").split("<details>");
     expect(shown).toMatch(
