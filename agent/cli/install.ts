@@ -299,7 +299,10 @@ async function printObjects(image: string, options: Options, network: KnownNetwo
 
 function nextSteps(site: string | null, { hub, batch, site: wanted }: InstallSource): string {
   if (site !== null) return `The agent of site ${site} is up.`;
-  const accept = batch === null ? `skerry site accept ${wanted} --words "..."` : `skerry site accept --batch ${batch}`;
+  const accept =
+    batch === null
+      ? `skerry site accept ${wanted} --words "..." --from sites.csv`
+      : `skerry site accept --batch ${batch}`;
   return `The agent is up, and asks ${hub} to join the fleet.
 Next, the operator runs: ${accept}
 If this machine replaces another one: skerry site replace ${wanted ?? "SITE"}${batch === null ? ' --words "..."' : ""}

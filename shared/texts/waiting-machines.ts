@@ -3,6 +3,8 @@ import type { JoinStatement } from "../contract/messages/join.ts";
 
 type Request = JoinList["requests"][number];
 
+const MAX_COMMANDS = 3;
+
 export interface WaitingMachine extends Pick<Request, "batch" | "firstSeen" | "lastSeen" | "address"> {
   statement: JoinStatement;
   /**
@@ -32,6 +34,27 @@ export function waitingMachines({ requests }: JoinList): WaitingMachine[] {
   return all
     .map((machine) => ({ ...machine, alarm: alarmOf(machine.statement, bySite, byKey) }))
     .toSorted((a, b) => Number(a.alarm === null) - Number(b.alarm === null));
+}
+
+/** Returns the command that makes a waiting machine a new site, or the machine of a known site. */
+export function joinCommand(verb: "accept" | "replace", site: string | undefined, batch: string | null): string {
+  const name = site ?? "SITE";
+  if (batch !== null) return verb === "accept" ? `skerry site accept --batch ${batch}` : `skerry site replace ${name}`;
+  return `skerry site ${verb} ${name} --words "EIGHT WORDS"${verb === "accept" ? " --from sites.csv" : ""}`;
+}
+
+/** Says how to let these machines in, and what the placeholders in the commands stand for. */
+export function joinAdvice(machines: readonly WaitingMachine[], isSite: (id: string) => boolean): string {
+  const all = machines.map(({ batch, statement: { site } }) =>
+    joinCommand(site !== undefined && isSite(site) ? "replace" : "accept", site, batch),
+  );
+  const commands = [...new Set(all)].slice(0, MAX_COMMANDS);
+  const sentences = [`Accept them with ${commands.map((command) => `\`${command}\``).join(" or ")}.`];
+  if (commands.some((command) => command.includes("--words")))
+    sentences.push("A machine without a join file shows eight words on its page and in `skerry-agent status`.");
+  if (commands.some((command) => command.includes("--from")))
+    sentences.push("The file `sites.csv` needs the columns `site` and `bundles`, and a line for the new site.");
+  return sentences.join(" ");
 }
 
 function alarmOf(

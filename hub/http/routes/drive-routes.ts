@@ -2,6 +2,7 @@ import { driveContent, type VisitAnswer, visitAnswer, visitRequest } from "../..
 import { VISIT_MAX_BYTES, type Visit } from "../../../shared/contract/messages/drive.ts";
 import { parseStatement } from "../../../shared/crypto/join-secret.ts";
 import { formatError, isRefusal } from "../../../shared/errors.ts";
+import { joinCommand } from "../../../shared/texts/waiting-machines.ts";
 import { type ApiRoute, commandRoute } from "../api-route.ts";
 import type { SeenFleet } from "../fleet-access.ts";
 import { problemResponse } from "../problem-response.ts";
@@ -47,11 +48,12 @@ async function importVisit(visit: Visit, who: string, { hub, joins }: SeenFleet)
   // Anybody may send this request to `POST /join`, so it needs no role for the whole fleet.
   const { request, token = null } = visit;
   const result = await joins.ask({ request, token, address: "a USB drive" });
-  const { hostname, batch, site = "SITE" } = parseStatement(request);
+  const { hostname, batch = null, site } = parseStatement(request);
   const machine = `machine ${hostname}`;
   if (result.state === "refused")
     return problemResponse("bad-request", `${machine} may not join: ${result.detail}`, { fix: result.fix });
   if (result.state === "accepted") return { state: "accepted", message: `${machine} is a site already` };
-  const accept = batch === undefined ? `${site} --words "..."` : `--batch ${batch}`;
-  return { state: "waiting", message: `${machine} asks to join. Next: skerry site accept ${accept}` };
+  const isSite = hub.read().members.some(({ id }) => id === site);
+  const next = joinCommand(isSite ? "replace" : "accept", site, batch);
+  return { state: "waiting", message: `${machine} asks to join. Next: ${next}` };
 }

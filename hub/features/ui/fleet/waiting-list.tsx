@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 import { formatCount } from "../../../../shared/texts/labels.ts";
-import type { WaitingMachine } from "../../../../shared/texts/waiting-machines.ts";
+import { joinAdvice, type WaitingMachine } from "../../../../shared/texts/waiting-machines.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Prose } from "../parts/summary.tsx";
@@ -23,17 +23,13 @@ export function WaitingList() {
       </h2>
       <ol class="panel rows">
         {rows.map((machine) => (
-          <Machine
-            key={JSON.stringify(machine.statement)}
-            machine={machine}
-            isKnown={mapSites.value.some(({ id }) => id === machine.statement.site)}
-          />
+          <Machine key={JSON.stringify(machine.statement)} machine={machine} isKnown={isSite(machine.statement.site)} />
         ))}
       </ol>
       <p class="more quiet">
         {rows.length < machines.length && `${rows.length} of ${formatCount(machines.length, "machine")} listed. `}
         <span>
-          <Prose text={`Accept them with ${acceptCommands(machines).join(" or ")}.`} />
+          <Prose text={joinAdvice(machines, isSite)} />
         </span>
         {rows.length < machines.length && !showAll.value && (
           <button type="button" class="verb" onClick={() => (showAll.value = true)}>
@@ -45,14 +41,8 @@ export function WaitingList() {
   );
 }
 
-const MAX_COMMANDS = 3;
-
-/** A machine without a join file shows eight words, which only a person at the machine can read. */
-function acceptCommands(machines: readonly WaitingMachine[]): string[] {
-  const commands = machines.map(({ batch, statement: { site = "SITE" } }) =>
-    batch === null ? `\`skerry site accept ${site} --words WORDS\`` : `\`skerry site accept --batch ${batch}\``,
-  );
-  return [...new Set(commands)].slice(0, MAX_COMMANDS);
+function isSite(wanted: string | undefined): boolean {
+  return mapSites.value.some(({ id }) => id === wanted);
 }
 
 function Machine({ machine, isKnown }: { machine: WaitingMachine; isKnown: boolean }) {
