@@ -60,6 +60,8 @@ export interface Release {
 
 export class RetailerRepository {
   readonly #bare: string;
+  /** A build looks for ignored files, so it needs a work tree. This one shares the objects. */
+  readonly #emptyClone: string;
   readonly #root: RootDocument;
   readonly #values: ValuesFile;
   readonly #main: Record<string, Files[string]>;
@@ -73,6 +75,8 @@ export class RetailerRepository {
     this.#root = root;
     const trust = signedFiles("root/1.json", signedRoot(root));
     commitFiles(bare, "trust", trust, "Add the root");
+    this.#emptyClone = join(bare, "empty-clone");
+    execFileSync("git", ["clone", "--quiet", "--shared", "--no-checkout", bare, this.#emptyClone], { stdio: "pipe" });
     const values = signedFiles(VALUES_PATH, sign(this.#values, VALUES_NAMESPACE, { site: keys.site }));
     this.#main = { ".gitattributes": ATTRIBUTES, "stale-drafts.txt": "", ...trust, ...values };
   }
@@ -120,7 +124,7 @@ export class RetailerRepository {
   }
 
   async #publish(name: string, commit: string, now: number): Promise<void> {
-    const [folder, path, versions] = [this.#bare, `bundles/${name}`, this.#versions.get(name) ?? []];
+    const [folder, path, versions] = [this.#emptyClone, `bundles/${name}`, this.#versions.get(name) ?? []];
     const { built, faults } = await tryBuild(
       { folder, commit, committedAt: Math.floor(now / 1000), origin: "https://git.example.com/shops.git" },
       { folder, treeish: commit, path },
@@ -131,7 +135,7 @@ export class RetailerRepository {
     const { manifest, body, digest } = built;
     const document = signBytes(body, BUNDLE_NAMESPACE, { pos: keys.pos });
     const files = new Map(built.files.map((file) => [file.path, file.bytes]));
-    commitFiles(folder, path, filesOfBundle({ document, files }), manifest.version);
+    commitFiles(this.#bare, path, filesOfBundle({ document, files }), manifest.version);
     this.#versions.set(name, [{ commit: path, digest, manifest }, ...versions]);
   }
 }
