@@ -320,6 +320,7 @@ plan:
   - plan-fleet.ts
   - plan-text.ts
   - plan.ts
+  - stale-signatures.ts
   - unlocked-sources.ts
   - versions-to-read.ts
   - versions/choose-versions.ts
@@ -337,6 +338,7 @@ release:
   - revert-sources.ts
   - run-release.ts
   - sign-corrections.ts
+  - signatures/next-signer.ts
   - signatures/signed-before.ts
   - take-out.ts
 

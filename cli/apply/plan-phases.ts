@@ -1,5 +1,6 @@
 /** `skerry plan` and `skerry apply` plan the same two phases. Only `apply` executes them. */
 
+import { storedSignatures } from "../checkout/half-signed.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { readPolicySettings, SETTINGS_FILE } from "../features/policies/policy-settings.ts";
 import { HubClient } from "../hub-client.ts";
@@ -7,6 +8,7 @@ import { type PublishedSites, planDocuments, recordsAfter } from "../plan/docume
 import type { PlanRequest } from "../plan/fleet-state.ts";
 import { type Plan, PlanWriter } from "../plan/plan.ts";
 import { planFleet } from "../plan/plan-fleet.ts";
+import { withStaleSignatures } from "../plan/stale-signatures.ts";
 import { readNewestRoots } from "../sign/lost-documents.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readDocuments } from "./read-documents.ts";
@@ -46,7 +48,8 @@ export async function planPhases(
     const ofDocuments = planDocuments(documents);
     const records = recordsAfter(documents, ofDocuments, await handle(withLog(ofDocuments), reading));
     const state = await readFleet(reading, files, { records, policyPaths, hub });
-    await handle(withLog(planFleet(state, request)), reading);
+    const plan = withLog(planFleet(state, request));
+    await handle(withStaleSignatures(plan, state, await storedSignatures(repository.folder)), reading);
   } finally {
     await reading.client.close();
   }

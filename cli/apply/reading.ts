@@ -63,9 +63,9 @@ export async function withContents(
 export async function heldAmong(job: Job, needed: readonly KeyOfRole[]): Promise<Set<string>> {
   const root = job.roots.newest.document;
   const held = new Set<string>();
-  for (const { name, role } of needed) {
+  for (const { name, role, inTurn } of needed) {
     const files = await attempt(job, [], () => job.signing.keys.filesFor({ root, role }));
-    if (files !== null && files.length >= role.threshold) held.add(name);
+    if (files !== null && files.length >= (inTurn ? 1 : role.threshold)) held.add(name);
   }
   return held;
 }

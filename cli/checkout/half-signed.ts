@@ -5,6 +5,7 @@ import type { RootDocument } from "../../shared/contract/documents/root.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { BundleSource } from "../build/bundle-source.ts";
+import { filesAt } from "../git/repository.ts";
 import { readSignedDocument } from "../sign/signed-files.ts";
 import type { Checkout } from "./checkout.ts";
 import { missingSigners, type SigningRule } from "./own-keys.ts";
@@ -13,6 +14,13 @@ import { type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
 /** A version's signatures are collected in this folder in Git until there are enough. */
 export function signaturesPath(bundle: string): string {
   return `signatures/${bundle}`;
+}
+
+/** Returns the committed files of each version that waits for a signature, by bundle. */
+export async function storedSignatures(folder: string): Promise<Map<string, string[]>> {
+  const files = (await filesAt(folder, "HEAD", signaturesPath(""))).map(({ path }) => path);
+  const ofBundles = files.filter((file) => file.split("/").length > 2);
+  return Map.groupBy(ofBundles, (file) => file.split("/")[1] ?? "");
 }
 
 export function rolloutRule(root: RootDocument): SigningRule | null {

@@ -110,13 +110,18 @@ export function missingSigners(document: SignedDocument, rule: SigningRule): Mis
   return { has: signers.length, needs: threshold, others: keys.filter((name) => !signers.includes(name)) };
 }
 
+/** A document is signed as far as this command can, and other people must go on. */
+export class AwaitedSigner extends AppError {
+  readonly missing: MissingSigners;
+
+  constructor(what: string, missing: MissingSigners, fix: string) {
+    super("threshold", `${what} has ${missing.has} of ${missing.needs} required signatures`, { fix });
+    this.missing = missing;
+  }
+}
+
 /** The next signer must run `commands`. They are not joined by `&&`, which PowerShell 5 lacks. */
-export function waitsForSigner(
-  what: string,
-  { has, needs, others }: MissingSigners,
-  commands: readonly string[],
-): AppError {
-  return new AppError("threshold", `${what} has ${has} of ${needs} required signatures`, {
-    fix: `${others.join(" or ")} runs ${commands.map((command) => `\`${command}\``).join(", then ")}`,
-  });
+export function waitsForSigner(what: string, missing: MissingSigners, commands: readonly string[]): AppError {
+  const steps = commands.map((command) => `\`${command}\``).join(", then ");
+  return new AwaitedSigner(what, missing, `${missing.others.join(" or ")} runs ${steps}`);
 }

@@ -2,6 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Command } from "commander";
 import type { Rollout } from "../../shared/contract/documents/rollout.ts";
+import type { SigningRole } from "../../shared/contract/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { plainText } from "../../shared/plain-text.ts";
 import { inOrderOfAfter } from "../../shared/repository/order-of-rollouts.ts";
@@ -21,8 +22,9 @@ import { readRolloutsIn } from "../inspect/exclusive-sites.ts";
 import type { PublishedSites } from "../plan/documents/plan-documents.ts";
 import type { Action, Notice, Plan } from "../plan/plan.ts";
 import { forwardRevertMarkdown, stepLines } from "../plan/plan-text.ts";
+import { readRootChain } from "../sign/root-chain.ts";
 import { STALE_DRAFTS_FILE } from "../sign/stale-drafts.ts";
-import { withHub } from "./options.ts";
+import { collect, withHub } from "./options.ts";
 import { type WatchOptions, watchRollouts, withPushOptions, withWatchOptions } from "./release.ts";
 
 /** The command reads and writes these, so it can undo a step only if they are all committed. */
@@ -32,6 +34,7 @@ const NOT_YET = 3;
 interface ApplyOptions extends CommitOptions, WatchOptions {
   catchUp?: true;
   markdown?: string;
+  nextSigner?: string[];
 }
 
 export function applyCommand(context: CliContext): Command {
@@ -40,6 +43,11 @@ export function applyCommand(context: CliContext): Command {
     .option(
       "--catch-up",
       `for a scheduled job: also deliver earlier values and labels, and exit with ${NOT_YET} if main still differs`,
+    )
+    .option(
+      "--next-signer <key>",
+      `another job signs with this key of the root, so do not exit with ${NOT_YET} if a version lacks only that`,
+      collect,
     )
     .option("--markdown <file>", "if a revert goes forward, write a comment for its pull request to this file");
   return withWatchOptions(withPushOptions(command)).action(async (options: ApplyOptions) => {
@@ -77,6 +85,11 @@ export function applyCommand(context: CliContext): Command {
         forwardRevertMarkdown(await mergesOf(checkout, reverts), reverts),
       );
     if (seen.has("error")) return context.setExitCode(1);
+    const unsigned = await keysOfNoJob(signing, notices, options.nextSigner);
+    if (unsigned.length > 0) {
+      context.print(`no job is going to sign what was merged; it waits for the holders of ${unsigned.join(", ")}`);
+      return context.setExitCode(NOT_YET);
+    }
     const awaitsMerge =
       checkout.review !== undefined && (await branchHead(checkout.repository, checkout.review)) !== null;
     if (options.catchUp && (seen.has("waiting") || seen.has("not checked") || awaitsMerge)) {
@@ -90,6 +103,26 @@ export function applyCommand(context: CliContext): Command {
     context.print(`the runs have completed, but a part of main waits for ${cause}`);
     context.setExitCode(NOT_YET);
   });
+}
+
+/**
+ * Names the keys for which a version waits, unless the next job has enough of them. A job that signs
+ * only sites says nothing about the jobs for bundles, so it gets no names.
+ */
+async function keysOfNoJob(
+  { checkout, keys }: SigningContext,
+  notices: readonly Notice[],
+  next: readonly string[] = [],
+): Promise<string[]> {
+  const open = notices
+    .flatMap(({ signers }) => signers ?? [])
+    .filter((signers) => signers.keys.filter((name) => next.includes(name)).length < signers.count);
+  if (open.length === 0) return [];
+  const root = (await readRootChain(checkout.repository.folder)).newest.document;
+  const holds = async (role: SigningRole): Promise<boolean> => (await keys.filesFor({ root, role })).length > 0;
+  const signsBundles = (await Promise.all(root.bundles.map(holds))).includes(true);
+  if (!signsBundles && (await holds(root.roles.site))) return [];
+  return [...new Set(open.flatMap((signers) => signers.keys))];
 }
 
 /** Returns the last merge that has changed the files of each notice. */

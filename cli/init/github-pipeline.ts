@@ -11,6 +11,7 @@ import {
   postComment,
   READ_ONLY_LOGINS,
   RELEASE_TOKEN,
+  SECOND_SIGNER,
   script,
   WITH_APPROVAL,
   withoutPlan,
@@ -37,6 +38,8 @@ const MERGED = '(await call("GET", process.env.COMMITS + commit + "/pulls")).map
 const COMMENT_ENV = `
           COMMITS: \${{ github.api_url }}/repos/\${{ github.repository }}/commits/
           TOKEN: \${{ github.token }}`;
+const SECOND_ENV = `
+          SKERRY_SECOND_SIGNER: \${{ vars.SKERRY_SECOND_SIGNER }}`;
 
 function applySteps(keySecret: string, lines: readonly string[], env = ""): string {
   return `- uses: ${APP_TOKEN}
@@ -111,14 +114,28 @@ jobs:
     permissions: { contents: write, pull-requests: write }
     outputs:
       differs: \${{ steps.compare.outputs.differs }}
+      wait: \${{ steps.signatures.outputs.wait }}
     steps:
-      ${applySteps("SKERRY_RELEASE_KEY", applyAndComment(postComment({ ...API, merged: MERGED })), COMMENT_ENV)}
+      ${applySteps("SKERRY_RELEASE_KEY", applyAndComment(postComment({ ...API, merged: MERGED })), SECOND_ENV + COMMENT_ENV)}
+      - name: Find out whether a version waits for its second signature
+        id: signatures
+        if: \${{ !cancelled() }}
+        run: if ls signatures/*/bundle.json 2>/dev/null; then echo wait=true >> "$GITHUB_OUTPUT"; fi
       - name: Find out whether anything is left, so that nobody approves the next job in vain
         id: compare
         if: \${{ !cancelled() && (vars.SKERRY_SIGNS_SITES == 'true' || vars.SKERRY_SIGNS_SITES == 'with-approval') }}
         env:
           ${LOGINS}
         run: ${script(10, [LOGIN, 'skerry plan --exit-code || echo differs=true >> "$GITHUB_OUTPUT"'])}
+  second:
+    needs: release
+    if: \${{ !cancelled() && needs.release.outputs.wait == 'true' && vars.SKERRY_SECOND_SIGNER != '' }}
+    runs-on: ubuntu-latest
+    environment: second # limit it to the branch main, and require an approval
+    concurrency: { group: skerry-second, cancel-in-progress: true } # people approve only the newest state of main
+    permissions: { contents: write }
+    steps:
+      ${applySteps("SKERRY_SECOND_KEY", apply())}
   sites:
     needs: release
     if: \${{ !cancelled() && (needs.release.outputs.differs == 'true' || (github.event_name == 'schedule' && vars.SKERRY_SIGNS_SITES == 'true')) }}
@@ -156,5 +173,8 @@ export const GITHUB: PipelineTemplate = {
     "To let merges change labels and values of sites, set the variable SKERRY_SIGNS_SITES to true, and create",
     "the environment `sites` like `release`, but with SKERRY_SITE_KEY in place of SKERRY_RELEASE_KEY.",
     WITH_APPROVAL,
+    SECOND_SIGNER,
+    "Create the environment `second` like `release`, but with SKERRY_SECOND_KEY in place of SKERRY_RELEASE_KEY,",
+    "and let it require an approval.",
   ],
 };

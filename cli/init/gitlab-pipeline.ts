@@ -11,6 +11,7 @@ import {
   postComment,
   READ_ONLY_LOGINS,
   RELEASE_TOKEN,
+  SECOND_SIGNER,
   script,
   WITH_APPROVAL,
   withoutPlan,
@@ -62,8 +63,14 @@ function beforeScript(install: string): string {
     - git checkout -B main origin/main`;
 }
 
+/** Every job gets a variable that is not limited to an environment. */
+const NOT_BOTH_KEYS = `if [ -n "$SKERRY_RELEASE_KEY" ] && [ -n "$SKERRY_SECOND_KEY" ]; then
+  echo "This job has two signing keys. Limit SKERRY_RELEASE_KEY and SKERRY_SECOND_KEY to their environments." >&2
+  exit 1
+fi`;
+
 function applyScript(keyVariable: string, lines: readonly string[]): string {
-  return script(6, [...PUSH_LOGIN, `KEY="$(cat "$${keyVariable}")"`, ...lines]);
+  return script(6, [NOT_BOTH_KEYS, ...PUSH_LOGIN, `KEY="$(cat "$${keyVariable}")"`, ...lines]);
 }
 
 const text = `# Shows the plan in each merge request, and applies main after a merge. On a schedule, it follows tag
@@ -96,10 +103,24 @@ skerry-check:
   ${beforeScript(INSTALL)}
 skerry-release:
   extends: .skerry-apply
+  environment: { name: release, action: access }
   rules:
     - if: $CI_COMMIT_BRANCH == "main" && $CI_PIPELINE_SOURCE != "schedule"
   script:
     - ${applyScript("SKERRY_RELEASE_KEY", applyAndComment(COMMENT_AFTER_MERGE))}
+skerry-second:
+  extends: .skerry-apply
+  environment: second # protect it, and require an approval
+  resource_group: skerry-second # a job that waits for its approval must not hold up releases
+  needs: [skerry-release]
+  rules:
+    # The push of the first signature starts this pipeline.
+    - if: $CI_COMMIT_BRANCH == "main" && $CI_PIPELINE_SOURCE != "schedule" && $SKERRY_SECOND_SIGNER
+      changes: [signatures/**/*]
+      exists: [signatures/*/bundle.json]
+      when: always
+  script:
+    - ${applyScript("SKERRY_SECOND_KEY", apply())}
 skerry-sites:
   extends: .skerry-apply
   environment: sites # a protected environment can require an approval
@@ -111,6 +132,7 @@ skerry-sites:
     - ${applyScript("SKERRY_SITE_KEY", apply())}
 skerry-catch-up:
   extends: .skerry-apply
+  environment: { name: release, action: access }
   needs: [{ job: skerry-sites, optional: true }]
   rules:
     - if: $CI_COMMIT_BRANCH == "main" && $CI_PIPELINE_SOURCE == "schedule"
@@ -125,7 +147,7 @@ export const GITLAB: PipelineTemplate = {
   todo: [
     "Create a pipeline schedule for main, and let merges require a successful pipeline. Set these CI/CD variables:",
     `  SKERRY_PACKAGE: ${PACKAGE}`,
-    "  SKERRY_RELEASE_KEY: protected, of the type File; the private key that signs bundles",
+    "  SKERRY_RELEASE_KEY: protected, of the type File, only for the environment `release`; the private key that signs bundles",
     "  SKERRY_PUSH_TOKEN: protected; an access token with write_repository that may push to main",
     `  SKERRY_RELEASE_TOKEN: protected; ${RELEASE_TOKEN}`,
     "  SKERRY_COMMENT_TOKEN: an access token with the role Reporter and the scope api, to post the plan",
@@ -134,5 +156,7 @@ export const GITLAB: PipelineTemplate = {
     "To let merges change labels and values of sites, set SKERRY_SIGNS_SITES to true, and set SKERRY_SITE_KEY",
     "like SKERRY_RELEASE_KEY, but only for the environment `sites`.",
     WITH_APPROVAL,
+    SECOND_SIGNER,
+    "Set SKERRY_SECOND_KEY like SKERRY_RELEASE_KEY, but only for the environment `second`, which requires an approval.",
   ],
 };

@@ -64,7 +64,7 @@ export function apply(options = ""): string[] {
 export function applyAndComment(post: readonly string[]): string[] {
   return [
     'export PLAN="$(mktemp)"',
-    ...apply('--markdown "$PLAN" || failed=$?'),
+    ...apply('${SKERRY_SECOND_SIGNER:+--next-signer "$SKERRY_SECOND_SIGNER"} --markdown "$PLAN" || failed=$?'),
     'if [ -s "$PLAN" ]; then # a revert has gone forward, so tell its author',
     ...post,
     "fi",
@@ -134,3 +134,5 @@ export const READ_ONLY_LOGINS = [
 ];
 export const WITH_APPROVAL =
   "If that environment requires an approval, set SKERRY_SIGNS_SITES to with-approval, so that the schedule asks for none.";
+export const SECOND_SIGNER =
+  "For bundles that need two signatures, set the variable SKERRY_SECOND_SIGNER to the second key's name in the root.";

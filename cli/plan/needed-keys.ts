@@ -1,4 +1,7 @@
-/** A step needs all of its signatures at once, so that nothing is left half signed. */
+/**
+ * A step needs all of its signatures at once, so that nothing is left half signed. Only a new
+ * version collects them in turn, because no site sees it before it has them all.
+ */
 
 import type { RootDocument, SigningRole } from "../../shared/contract/documents/root.ts";
 import { requireDelegation } from "../build/history-position.ts";
@@ -10,6 +13,8 @@ export interface NeededKey {
   isUsual?: boolean;
   /** Is true if several people must sign. */
   isShared?: boolean;
+  /** Is set if these signers sign in turn, so that one of their keys is enough for the step. */
+  inTurn?: SigningRole;
 }
 
 export interface KeyOfRole extends NeededKey {
@@ -43,7 +48,8 @@ export function keyForBundle(root: RootDocument, bundle: string, { isPublished =
   const delegation = requireDelegation(root, bundle, `root/${root.number}.json`);
   const role = { keys: delegation.keys, threshold: isPublished ? 1 : delegation.threshold };
   const isUsual = role.threshold === 1 && role.keys.some((name) => isKeyOfPipeline(name, root));
-  return { ...keyOfRole(bundle, role), isUsual };
+  const key = { ...keyOfRole(bundle, role), isUsual };
+  return role.threshold > 1 ? { ...key, inTurn: role } : key;
 }
 
 /**

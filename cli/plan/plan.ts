@@ -114,7 +114,12 @@ export interface Notice {
   text: string;
   /** This error has kept a step out of the plan. */
   error?: AppError;
+  /** Is set if a version waits until `count` of these keys have signed it. */
+  signers?: { keys: readonly string[]; count: number };
 }
+
+/** Whoever signs last publishes the version, and a protected `main` does not take their push. */
+export const HOW_TO_SIGN = "`skerry apply`, with --branch NAME if main is protected";
 
 /** Collects the steps and the notices of a plan. */
 export class PlanWriter implements Plan {
@@ -143,11 +148,23 @@ export class PlanWriter implements Plan {
       this.steps.push(step);
       return true;
     }
+    const { title, paths, keys = [], action } = step;
+    const needs = `${title}, which needs ${lacking.map(({ name }) => name).join(" and ")}`;
+    const signers = lacking.find(({ inTurn }) => inTurn)?.inTurn;
+    if (signers !== undefined) {
+      const text = `${needs}; each of their holders runs ${HOW_TO_SIGN}`;
+      this.notices.push({ kind: "waiting", paths, text, signers: { keys: signers.keys, count: signers.threshold } });
+      return false;
+    }
+    // Only one of the signers may have the key for rollout files, and the others must not wait for it.
+    if (action?.kind === "release" && keys.some(({ inTurn }) => inTurn)) {
+      const onlySigning = { ...action, rollouts: [], laterEdits: new Map(), trailers: [] };
+      this.steps.push({ ...step, effects: [], action: onlySigning });
+    }
     const advice = lacking.some(({ isShared }) => isShared)
       ? "their holders sign in turn, with `skerry release`, `skerry site sign` or `skerry rollout sign`"
       : "a key holder runs `skerry apply`";
-    const keys = lacking.map(({ name }) => name).join(" and ");
-    this.notice("waiting", step.paths, `${step.title}, which needs ${keys}; ${advice}`);
+    this.notice("waiting", paths, `${needs}; ${advice}`);
     return false;
   }
 

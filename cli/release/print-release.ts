@@ -34,6 +34,7 @@ export async function printRelease(
   const warnings = await printDelegation(signing, roots, action);
   printVersion(signing, step);
   if (!isPublished) await compareWithWaiting(signing, action, bundleRule(root, name));
+  if (!isPublished && signing.publishes === "nothing") context.print(laterSigners(action));
   const files = action.rollouts.map(({ file }) => file);
   const sources = await pathsToCommit(checkout, draft);
   await printCommit(signing, [...sources, ...rootFilesOf(action, order), ...files], draft.edits);
@@ -48,6 +49,15 @@ export async function printRelease(
   for (const { file, text } of rolloutRule(root) === null ? [] : action.rollouts)
     context.print(`sign ${file}:`, indented(text.trimEnd().split(/\r?\n/)));
   return warnings;
+}
+
+/** The keys that a person has named for a proposal sign only its root. */
+function laterSigners({ build: { root, name }, version }: ReleaseAction): string[] {
+  const { keys, threshold } = bundleRule(root, name).role;
+  if (threshold === 1) return [];
+  return [
+    `${name}@${version} is signed only after the merge, and then needs ${threshold} of the keys ${keys.join(", ")}. Each signs with \`skerry apply\`, in a job of the pipeline or by hand`,
+  ];
 }
 
 function indented(lines: readonly string[]): string[] {

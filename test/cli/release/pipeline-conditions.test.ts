@@ -1,4 +1,5 @@
 /** These tests ask which jobs of the generated pipelines an event starts. */
+import { posix } from "node:path";
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
@@ -11,37 +12,47 @@ interface HostEvent {
   branch: string;
   editsSite?: boolean;
   signsSites?: "true" | "with-approval";
+  /** Says what the pushed commit does with the first signature of a version. */
+  signature?: "adds" | "deletes";
+  secondSigner?: string;
 }
 
 /** The conditions of both hosts mean the same in JavaScript. */
 function holds(condition: string, names: object): boolean {
-  return runInNewContext(condition.replace(/^\$\{\{(.*)\}\}$/, "$1"), names) === true;
+  return Boolean(runInNewContext(condition.replace(/^\$\{\{(.*)\}\}$/, "$1"), names));
 }
 
-function jobsAtGitHub({ kind, branch, editsSite, signsSites }: HostEvent): string[] {
+function jobsAtGitHub({ kind, branch, editsSite, signsSites, signature, secondSigner }: HostEvent): string[] {
   const { on, jobs } = parse(GITHUB.text);
   if (!(kind in on) || on[kind]?.branches?.includes(branch) === false) return [];
-  const outputs = { differs: "" };
-  const vars = { SKERRY_SIGNS_SITES: signsSites ?? "" };
+  const outputs = { differs: "", wait: "" };
+  const vars = { SKERRY_SIGNS_SITES: signsSites ?? "", SKERRY_SECOND_SIGNER: secondSigner ?? "" };
   const names = { github: { event_name: kind }, vars, needs: { release: { outputs } }, cancelled: () => false };
   const compare = jobs.release.steps.find(({ id }: { id?: string }) => id === "compare");
   if (editsSite && holds(jobs.release.if, names) && holds(compare.if, names)) outputs.differs = "true";
+  if (signature === "adds" && holds(jobs.release.if, names)) outputs.wait = "true";
   return Object.keys(jobs).filter((name) => holds(jobs[name].if, names));
 }
 
-function jobsAtGitLab({ kind, branch, editsSite, signsSites }: HostEvent): string[] {
-  const jobs: Record<string, { rules?: { if: string; changes?: string[] }[] }> = parse(GITLAB.text);
+function jobsAtGitLab({ kind, branch, editsSite, signsSites, signature, secondSigner }: HostEvent): string[] {
+  const jobs: Record<string, { rules?: { if: string; changes?: string[]; exists?: string[] }[] }> = parse(GITLAB.text);
   const isRequest = kind === "pull_request";
   const names = {
     $CI_PIPELINE_SOURCE: isRequest ? "merge_request_event" : kind,
     $CI_COMMIT_BRANCH: isRequest ? null : branch,
     $CI_MERGE_REQUEST_TARGET_BRANCH_NAME: isRequest ? branch : null,
     $SKERRY_SIGNS_SITES: signsSites ?? null,
+    $SKERRY_SECOND_SIGNER: secondSigner ?? null,
   };
   // A scheduled pipeline has no push to compare, so `changes` is always true there.
-  const hasChanges = editsSite || kind === "schedule";
+  const stored = "signatures/pos/bundle.json";
+  const changed = [...(editsSite ? ["sites/s-1.yaml"] : []), ...(signature ? [stored] : [])];
+  const matches = (files: string[], patterns?: string[]): boolean =>
+    patterns?.some((pattern) => files.some((file) => posix.matchesGlob(file, pattern))) ?? true;
+  const fits = ({ changes, exists }: { changes?: string[]; exists?: string[] }): boolean =>
+    (kind === "schedule" || matches(changed, changes)) && matches(signature === "adds" ? [stored] : [], exists);
   return Object.entries(jobs)
-    .filter(([, { rules }]) => rules?.some((rule) => holds(rule.if, names) && (hasChanges || !rule.changes)))
+    .filter(([, { rules }]) => rules?.some((rule) => holds(rule.if, names) && fits(rule)))
     .map(([name]) => name.replace("skerry-", ""));
 }
 
@@ -58,6 +69,12 @@ test.each<[HostEvent, string[]]>([
   [{ kind: "push", branch: "main", ...SITE, signsSites: "with-approval" }, ["release", "sites"]],
   [{ kind: "schedule", branch: "main", ...SITE, signsSites: "with-approval" }, ["catch-up"]],
   [{ kind: "schedule", branch: "main" }, ["catch-up"]],
+  [{ kind: "push", branch: "main", signature: "adds", secondSigner: "bob" }, ["release", "second"]],
+  [{ kind: "push", branch: "main", signature: "deletes", secondSigner: "bob" }, ["release"]],
+  [{ kind: "push", branch: "main", secondSigner: "bob" }, ["release"]],
+  [{ kind: "push", branch: "main", signature: "adds" }, ["release"]],
+  [{ kind: "pull_request", branch: "main", signature: "adds", secondSigner: "bob" }, ["check"]],
+  [{ kind: "schedule", branch: "main", signature: "adds", secondSigner: "bob" }, ["catch-up"]],
 ])("%j starts the jobs %j", (event, jobs) => {
   expect({ github: jobsAtGitHub(event), gitlab: jobsAtGitLab(event) }).toEqual({ github: jobs, gitlab: jobs });
 });
@@ -71,14 +88,14 @@ test("each action is pinned by its hash", () => {
 });
 
 test("no job with a signing key restores a cache, or installs from the folder of one", () => {
-  const hasKey = (job: object): boolean => /SKERRY_(?:RELEASE|SITE)_KEY/.test(JSON.stringify(job));
+  const hasKey = (job: object): boolean => /SKERRY_(?:RELEASE|SECOND|SITE)_KEY/.test(JSON.stringify(job));
   const atGitHub = Object.values<{ steps: { uses?: string }[] }>(parse(GITHUB.text).jobs).filter(hasKey);
   const all = parse(GITLAB.text);
   // The project's own pipeline may give every job a cache by default.
   const resolved = (name?: string): object =>
     name === undefined ? { cache: "default" } : { ...resolved(all[name].extends), ...all[name] };
   const atGitLab = Object.keys(all).map(resolved).filter(hasKey);
-  expect([atGitHub.length, atGitLab.length]).toEqual([3, 3]);
+  expect([atGitHub.length, atGitLab.length]).toEqual([4, 4]);
   expect(JSON.stringify([atGitHub, atGitLab])).not.toMatch(/actions\/cache|skerry-package/);
   for (const job of atGitLab) expect(job).toHaveProperty("cache", []);
   for (const { steps } of atGitHub)

@@ -17,7 +17,7 @@ const PROJECT = "git.example.com/fleet";
 export type Variables = Readonly<Record<string, string>>;
 
 export interface Job {
-  name: "check" | "release" | "sites" | "catch-up";
+  name: "check" | "release" | "second" | "sites" | "catch-up";
   /** The variables and secrets that are set at the Git host. */
   set: Variables;
   /** These are set on the runner itself. */
@@ -82,10 +82,15 @@ function startJob(fleet: JobFleet, job: Job, isShallow: boolean) {
   return { clone, result, shell };
 }
 
-/** A pull request gets neither the secrets of an environment nor protected variables. */
-function readable({ name, set }: Job): Variables {
-  const hidden = name === "check" ? /^SKERRY_(RELEASE|PUSH|SITE)_/ : name === "sites" ? null : /^SKERRY_SITE_/;
-  return Object.fromEntries(Object.entries(set).filter(([variable]) => !hidden?.test(variable)));
+/**
+ * A pull request gets neither the secrets of an environment nor protected variables. Each signing
+ * key is limited to one environment, unless `env` sets it for all.
+ */
+function readable({ name, set }: Job, environment: string | undefined): Variables {
+  const limits: Variables = { SKERRY_RELEASE_KEY: "release", SKERRY_SECOND_KEY: "second", SKERRY_SITE_KEY: "sites" };
+  const isHidden = (variable: string): boolean =>
+    (name === "check" && /^SKERRY_(RELEASE|PUSH)_/.test(variable)) || (limits[variable] ?? environment) !== environment;
+  return Object.fromEntries(Object.entries(set).filter(([variable]) => !isHidden(variable)));
 }
 
 interface GitHubStep {
@@ -102,7 +107,7 @@ async function runAtGitHub(fleet: JobFleet, job: Job): Promise<JobResult> {
   const checkout = steps.find(({ uses }) => uses?.startsWith("actions/checkout"))?.with ?? {};
   const { clone, result, shell } = startJob(fleet, job, checkout["fetch-depth"] !== 0);
   const { request } = job;
-  const set = request?.isFork ? {} : readable(job);
+  const set = request?.isFork ? {} : readable(job, workflow.jobs[job.name].environment);
   const head = { repo: { full_name: request?.isFork ? "ada/fleet" : "shops/fleet" } };
   const github = {
     event_name: request === undefined ? "push" : "pull_request",
@@ -132,6 +137,7 @@ async function runAtGitHub(fleet: JobFleet, job: Job): Promise<JobResult> {
 
 interface GitLabJob {
   extends?: string;
+  environment?: string | { name: string };
   variables?: Variables;
   before_script?: string[];
   script?: string[];
@@ -144,10 +150,12 @@ async function runAtGitLab(fleet: JobFleet, job: Job): Promise<JobResult> {
     const parent = own.extends === undefined ? {} : extended(jobs[own.extends]);
     return { ...parent, ...own, variables: { ...parent.variables, ...own.variables } };
   };
-  const { variables, before_script = [], script = [], after_script = [] } = extended(jobs[`skerry-${job.name}`]);
+  const settings = extended(jobs[`skerry-${job.name}`]);
+  const { variables, before_script = [], script = [], after_script = [] } = settings;
+  const environment = typeof settings.environment === "object" ? settings.environment.name : settings.environment;
   const { clone, result, shell } = startJob(fleet, job, variables?.["GIT_DEPTH"] !== "0");
   // Keys are variables of the type File.
-  const set = Object.entries(readable(job)).map(([name, value]) => {
+  const set = Object.entries(readable(job, environment)).map(([name, value]) => {
     if (!name.endsWith("_KEY")) return [name, value];
     writeFileSync(join(clone.base, name), value);
     return [name, join(clone.base, name)];
