@@ -3,14 +3,16 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
+import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { waitingPath } from "../../shared/promotion/waiting-file.ts";
 import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
-import { changedSources } from "../checkout/draft.ts";
+import { contentAt } from "../build/source-content.ts";
+import { changedSources, type Draft } from "../checkout/draft.ts";
 import { editsAt, namedVersions } from "../checkout/rollout-files.ts";
 import type { BundleHistory } from "../git/bundle-history.ts";
 import { remembered } from "../git/git-session.ts";
-import type { Repository } from "../git/repository.ts";
+import type { BundleFolder, Repository } from "../git/repository.ts";
 import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import type { FolderBuild, RecordState, RolloutPast, RolloutState } from "../plan/fleet-state.ts";
 import { equalVersions, leftVersion } from "../plan/versions/choose-versions.ts";
@@ -113,6 +115,7 @@ export async function withMerges(
   }
   // A pull request is merged after this plan, whenever its commits were made.
   const isMerged = reading.request.command === "apply" && reading.changed.size === 0;
+  const isFast = (reading.request.lane ?? rollout.spec.lane) === "fast";
   const more = {
     reverts: isEdited && past.reverts !== null ? "some" : past.reverts,
     merges: merges.map(({ commit }) => commit),
@@ -120,6 +123,7 @@ export async function withMerges(
     mergedAt: isMerged ? (newMerges[0]?.madeBy ?? null) : null,
     uneditedSince,
     lane: await readLane(reading, tracked, draft.paths),
+    contentMerges: isFast ? await contentMergesOf(reading, draft, newMerges, isEditedByOptions) : undefined,
   };
   return { ...rollout, past: { ...past, ...more } };
 }
@@ -140,6 +144,31 @@ async function mergesSince(
     commit,
     madeBy: (Number(time) + 1) * 1000,
   }));
+}
+
+/** A merge by rebase leaves several commits on `main`, which Git hosts give the same time. */
+async function contentMergesOf(
+  { signing, base }: Reading,
+  draft: Draft,
+  merges: readonly { commit: string; madeBy: number }[],
+  isEditedByOptions: boolean,
+): Promise<string[]> {
+  const proposed = (await gitTextOrNull(draft.folder, ["rev-list", `${base}..HEAD`])) ?? "";
+  const found = new Map<number | "proposed", string>();
+  const isEdited = isEditedByOptions || (await changedSources(signing.checkout, draft)).length > 0;
+  if (isEdited && (isEditedByOptions || (await changesContent(draft, "HEAD")))) found.set("proposed", "the work tree");
+  for (const { commit, madeBy } of merges) {
+    const merge = proposed.includes(commit) ? "proposed" : madeBy;
+    if (!found.has(merge) && (await changesContent({ ...draft, treeish: commit }, `${commit}^`)))
+      found.set(merge, commit.slice(0, 7));
+  }
+  return [...found.values()];
+}
+
+/** A job may have locked images in a commit of its own, which belongs to the merge before it. */
+async function changesContent(after: BundleFolder, before: string): Promise<boolean> {
+  const read = (treeish: string) => contentAt({ ...after, treeish }, { isPinned: false });
+  return !equalJson(await read(before), await read(after.treeish));
 }
 
 async function readLane(

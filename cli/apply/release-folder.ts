@@ -70,7 +70,7 @@ export async function release(
   const base = checkout.main ?? checkout.repository.commit;
   const reading: Reading = {
     signing,
-    request: { command: "release", isDryRun: dryRun, version: request.version },
+    request: { command: "release", isDryRun: dryRun, version: request.version, lane: request.lane },
     roots: await readRootChain(checkout.repository.folder),
     client: new HubClient(context, {}),
     log: new PlanWriter(),

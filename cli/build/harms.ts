@@ -14,6 +14,7 @@ import { combineErrors } from "./error-list.ts";
 export const HARM_KINDS = [
   "always-pull",
   "blocked-helm-release",
+  "carried-change",
   "cluster-lookup",
   "cut-link",
   "ignored-file",

@@ -11,6 +11,7 @@ import type { VersionToCheck } from "./version-to-check.ts";
 
 /** These harms end with the update. The others last for as long as their cause is in the bundle. */
 const OF_ONE_UPDATE: ReadonlySet<Harm["kind"]> = new Set([
+  "carried-change",
   "immutable-field",
   "loss",
   "missing-value",

@@ -7,6 +7,7 @@ import { isInScope } from "../../shared/verify/bundle.ts";
 import { type Harm, refusalOf } from "../build/harms.ts";
 import { lastReleased, openHarms } from "./acceptances.ts";
 import { checkAgentVersion, checkHubVersion, checkMinAgent, checkTakeovers } from "./agents.ts";
+import { checkCarriedChanges } from "./carried-changes.ts";
 import type { CheckFacts } from "./check-facts.ts";
 import { checkDifferences } from "./differences.ts";
 import { checkDroppedJobs, checkSteps } from "./dropped-jobs.ts";
@@ -37,6 +38,7 @@ const OF_UPDATE: readonly Check[] = [
 const OF_FLEET: readonly Check[] = [
   checkListing,
   checkRepeatedFailure,
+  checkCarriedChanges,
   checkVersionOrder,
   checkMoves,
   checkTakeovers,
@@ -75,7 +77,7 @@ export function checkVersion(version: VersionToCheck, facts: CheckFacts): CheckR
 
 /** A rollback is meant to drop the later Jobs, and a site may recreate an object for it. */
 function mattersInRollback({ kind }: Harm, { isPublished }: VersionToCheck): boolean {
-  if (kind === "immutable-field") return !isPublished;
+  if (kind === "immutable-field" || kind === "carried-change") return !isPublished;
   return kind !== "skipped-migration" && kind !== "reverted" && kind !== "repeated-failure";
 }
 

@@ -43,6 +43,20 @@ export interface CheckedRollout {
   spec: Rollout;
   /** These are the settings on `main` before the change, or null for a new file. */
   before: Rollout | null;
+  /** This is set if the version takes the fast lane in this rollout. */
+  unfinished?: UnfinishedWork | undefined;
+}
+
+/** Holds the changes that have not passed the waves of a rollout yet. */
+export interface UnfinishedWork {
+  /** The changes up to this version have passed the waves, or have a lane themselves. */
+  settled: BundleVersion;
+  /** Is true if the hub has not said whether the run of `settled` has completed. */
+  isAssumed: boolean;
+  /** These later versions are in their waves, or wait. The oldest comes first. */
+  versions: readonly BundleVersion[];
+  /** Names each merge that no earlier version has, newest first. */
+  merges: readonly string[];
 }
 
 /** Says with which versions a version is compared. */

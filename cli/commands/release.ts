@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { Command, Option } from "commander";
 import { parseDuration } from "../../shared/contract/documents/parse-duration.ts";
+import { LANES, type Lane } from "../../shared/contract/documents/rollout.ts";
 import { dnsLabel, version as versionSchema } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
@@ -35,6 +36,7 @@ interface ReleaseOptions extends CommitOptions, WatchOptions {
   chart?: string[];
   ref?: string[];
   version?: string;
+  lane?: Lane;
   delegate?: true;
   accept?: string[];
   to?: string;
@@ -89,6 +91,7 @@ export function releaseCommand(context: CliContext): Command {
       collect,
     )
     .option("--version <version>", "version of the release (default: its last number is raised)")
+    .addOption(new Option("--lane <lane>", "give this version short soaks, or make it an emergency").choices(LANES))
     .option(
       "--delegate",
       "first sign a root that allows the bundle all namespaces, kinds and Pod settings that it needs",
@@ -109,6 +112,7 @@ export function releaseCommand(context: CliContext): Command {
         charts: options.chart,
         refs: options.ref,
         version,
+        lane: options.lane,
         delegate,
         secondKey,
         accept,

@@ -18,6 +18,7 @@ const ADDED_TO_RUNS = [
   "isEmergency",
   "stateId",
   "ended",
+  "isFast",
 ];
 
 /**

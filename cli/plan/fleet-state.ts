@@ -5,7 +5,7 @@ import type { RolloutList, RunView } from "../../shared/contract/api/fleet.ts";
 import type { FleetExport } from "../../shared/contract/api/fleet-export.ts";
 import type { SiteRow } from "../../shared/contract/api/site.ts";
 import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
-import type { Rollout } from "../../shared/contract/documents/rollout.ts";
+import type { Lane, Rollout } from "../../shared/contract/documents/rollout.ts";
 import type { Delegation, RootDocument } from "../../shared/contract/documents/root.ts";
 import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -27,6 +27,8 @@ export interface PlanRequest {
   catchesUp?: boolean;
   /** This is the value of `skerry release --version`. */
   version?: string | undefined;
+  /** This is the value of `skerry release --lane`. */
+  lane?: Lane | undefined;
 }
 
 /** Holds what both phases of a plan know. */
@@ -110,6 +112,11 @@ export interface RolloutPast {
    * another run, so the hub's last run does not tell whether such a lane was used.
    */
   lane?: "before the version" | "before another edit" | "after the version" | "with new content" | undefined;
+  /**
+   * For the fast lane, this names each merge that has changed the folder's content since the last
+   * job. All that is not on `main` yet counts as one merge.
+   */
+  contentMerges?: readonly string[] | undefined;
   /** Names the sites whose values have changed since the file named a version, by that version. */
   changedValues: ReadonlyMap<string, Record<"values" | "secrets", string[]>>;
   /** Is set if the file has its version from a folder that listed it, and that is deleted now. */

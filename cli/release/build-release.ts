@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { BUNDLE_NAMESPACE } from "../../shared/contract/documents/bundle-manifest.ts";
+import type { Lane } from "../../shared/contract/documents/rollout.ts";
 import {
   AGENT_NAMESPACE,
   type Delegation,
@@ -58,6 +59,7 @@ export interface ReleaseRequest {
   /** Each entry is `[REPOSITORY:]VALUE` for content from another Git repository. */
   refs?: readonly string[] | undefined;
   version?: string | undefined;
+  lane?: Lane | undefined;
   /** If this is true, the released version removes the bundle from its sites. */
   remove?: boolean;
   /** With `remove`, only the sites with these labels lose the bundle. */

@@ -130,8 +130,8 @@ export async function copyPublished(
 }
 
 /** Returns the command with which the next signer, or the same person, continues the release. */
-export function commandOf({ folder, selector }: ReleaseRequest): string {
-  if (selector === undefined) return `skerry release ${shellLine(folder)}`;
+export function commandOf({ folder, selector, lane }: ReleaseRequest): string {
+  if (selector === undefined) return shellLine("skerry", "release", folder, ...(lane ? ["--lane", lane] : []));
   return shellLine("skerry", "bundle", "remove", folder, "--selector", selector);
 }
 

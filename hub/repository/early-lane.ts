@@ -1,6 +1,6 @@
 /**
- * A pull request merges an urgent fix together with `lane: emergency`, and `skerry apply` writes
- * the fix's version later. Until then, the lane stands beside the version that is to be replaced.
+ * A pull request merges a change together with its `lane`, and `skerry apply` writes the version
+ * of that change later. Until then, the lane stands beside the version that is to be replaced.
  */
 import { AppError } from "../../shared/errors.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";

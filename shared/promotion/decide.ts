@@ -23,6 +23,8 @@ export interface PromotionInput {
   change: Change;
   /** Is true if a person wants `wanted` now, by `skerry release` or by a lane. */
   isAskedFor?: boolean;
+  /** Is true if people want `present` at all sites soon, so that no ordinary merge replaces it. */
+  isInHurry?: boolean;
   /** The trouble of these rollouts began after the last merge, which therefore does not cure it. */
   precedesTrouble?: readonly string[];
   /** These waiting versions have a change that `wanted` takes back. */
@@ -207,6 +209,7 @@ function waitForRun(
     !meetsFrom(stable, each, published) && meetsFrom(present, each, published);
   if (waiting.some(needsStep)) return { kind: "step", rollout };
   if (state === "stalled") return null;
+  if (input.isInHurry === true) return { kind: "run", rollout };
   const isLeftToFinish =
     course?.isOutrun === true || input.waiting.length > 0 || waited.includes(present.version) || before.length > 0;
   return isLeftToFinish ? { kind: "run", rollout } : null;

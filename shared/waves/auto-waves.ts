@@ -3,7 +3,7 @@
  * best in `npm run sim`. Such a plan is never refused, and has no empty wave.
  */
 
-import { isEmergency, PLANNED_FAILURE, type Rollout } from "../contract/documents/rollout.ts";
+import { isEmergency, laneOf, PLANNED_FAILURE, type Rollout } from "../contract/documents/rollout.ts";
 import { ownValue } from "../own-value.ts";
 import { chooseSites } from "./choose-sites.ts";
 import { minCount } from "./percent.ts";
@@ -16,6 +16,8 @@ export const FIRST_WAVE = "first";
 
 const HOUR = 3600;
 const DAY = 24 * HOUR;
+/** The fast lane has the same waves and gates, with this soak. */
+const FAST_SOAK = HOUR / 4;
 
 /** In a smaller fleet, a day's wait would protect only a few sites. */
 const LARGE_FLEET = 10;
@@ -132,18 +134,19 @@ function firstSites(count: number, testers: readonly PlanSite[], avoided: Readon
 }
 
 function plannedWave(
-  { failure }: Rollout,
-  { name, soakSeconds, successPercent }: Omit<Trial, "upTo">,
+  spec: Rollout,
+  { name, soakSeconds: usualSoak, successPercent }: Omit<Trial, "upTo">,
   members: readonly PlanSite[],
   isFirst: boolean,
 ): PlannedWave {
   const sites = members.map(({ id }) => id);
+  const soakSeconds = laneOf(spec) === "fast" ? Math.min(usualSoak, FAST_SOAK) : usualSoak;
   if (isFirst) return { name, sites, soakSeconds, success: `${successPercent}%` };
   // One site may be broken, even while almost half of the wave is offline.
   const counted = Math.max(2, Math.floor(members.filter(answersSoon).length / 2) + 1);
   const percent = Math.min(successPercent, Math.floor((100 * (counted - 1)) / counted));
   const wave: PlannedWave = { name, sites, soakSeconds, success: `${percent}%` };
-  const isStricter = Number.parseFloat(failure.over) < Number.parseFloat(PLANNED_FAILURE.over);
+  const isStricter = Number.parseFloat(spec.failure.over) < Number.parseFloat(PLANNED_FAILURE.over);
   if (!isStricter) wave.toleratedFailures = Math.max(1, Math.floor(sites.length / 20));
   return wave;
 }

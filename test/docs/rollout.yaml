@@ -92,6 +92,7 @@ keys:
   after[].rollout: The first wave starts only after this other rollout has completed with the same version.
   after[].soak: How long ago the other rollout must have completed.
   lane: >-
+    `fast` shortens the soaks of planned waves to 15 minutes.
     `emergency` ignores `windows`, `soak` and `prepare`. Two people must approve before the first wave starts.
   laneVersion: >-
     The version that `lane` is for. The hub ignores the lane for any other version. `skerry release` and `skerry

@@ -7,6 +7,7 @@ import { crashDetails } from "../../../shared/texts/crash-text.ts";
 import { forecastClause, forecastSentence } from "../../../shared/texts/forecast-text.ts";
 import { waveState } from "../../../shared/texts/gate-text.ts";
 import { formatCount, runVersion, standingText } from "../../../shared/texts/labels.ts";
+import { LANE_EFFECTS, laneOfRun } from "../../../shared/texts/lane-text.ts";
 import { bringsVersion, revertCommand } from "../../../shared/texts/revert-advice.ts";
 import { otherTrouble, runHeadline } from "../../../shared/texts/run-headline.ts";
 import { atTime, formatTime, withLocalTimes } from "../../../shared/texts/time-text.ts";
@@ -38,8 +39,10 @@ export function runLine(run: RunView, now: number): string {
   return withLocalTimes(whatHappened(run), now) + forecast;
 }
 
-function titleOf({ id, bundle, version, removes, isEmergency }: RunView): string {
-  return `${id} ${bundle} ${removes ? "removal" : version}${isEmergency ? " (emergency)" : ""}`;
+function titleOf(run: RunView): string {
+  const { id, bundle, version, removes } = run;
+  const lane = laneOfRun(run);
+  return `${id} ${bundle} ${removes ? "removal" : version}${lane === undefined ? "" : ` (${lane})`}`;
 }
 
 /** It matters more that a run was reverted than that a newer run has followed it. */
@@ -101,12 +104,13 @@ export function runDetails(
     outcomesText({ counts, sites }),
     `${success} healthy${soakSeconds === 0 ? "" : ` for ${formatExactDuration(soakSeconds)}`}${approvals === undefined ? "" : `, then ${formatCount(approvals, "approval")}`}`,
   ]);
+  const lane = laneOfRun(run);
   return [
     ...summaryLines(run, now),
     "",
     ...(rollout === undefined ? [] : standingLines(rollout)),
     `started ${atTime(startedAt, now)}, ${run.phase} since ${formatTime(since, now)}${run.back ? ", a rollback run" : ""}`,
-    ...(run.isEmergency ? ["in the emergency lane: it skips planned waves, soaks, windows and freezes"] : []),
+    ...(lane === undefined ? [] : [`in the ${lane} lane: it ${LANE_EFFECTS[lane]}`]),
     ...(hubValues.length === 0 ? [] : [`values ${hubValues.join(" ")}`]),
     ...formatTable([["WAVE", "STATE", "SITES", "OUTCOMES", "GATE"], ...rows]),
     ...(run.suspended ?? []).map(({ site, ...each }) => `${site}: ${withLocalTimes(describeSuspension(each), now)}`),

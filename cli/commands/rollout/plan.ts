@@ -3,7 +3,7 @@ import { basename, dirname, join, relative } from "node:path";
 import { Command } from "commander";
 import { type FleetExport, fleetExport } from "../../../shared/contract/api/fleet-export.ts";
 import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
-import { isEmergency, type Rollout, writtenWaves } from "../../../shared/contract/documents/rollout.ts";
+import { isEmergency, laneOf, type Rollout, writtenWaves } from "../../../shared/contract/documents/rollout.ts";
 import { dnsLabel } from "../../../shared/contract/documents/schema-types.ts";
 import { validate } from "../../../shared/contract/documents/validate.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
@@ -14,6 +14,7 @@ import { type OutputOption, outputOption, wantsData } from "../../../shared/outp
 import { openRolloutFile, withLocation } from "../../../shared/repository/open-rollout-file.ts";
 import { forecastSentence } from "../../../shared/texts/forecast-text.ts";
 import { releaseName } from "../../../shared/texts/labels.ts";
+import { LANE_EFFECTS } from "../../../shared/texts/lane-text.ts";
 import { approvalsAfter, approvalWarnings } from "../../../shared/waves/approvals.ts";
 import { createPlan } from "../../../shared/waves/create-plan.ts";
 import { sitesToPlan } from "../../../shared/waves/exported-sites.ts";
@@ -156,6 +157,7 @@ function planLines(
       : [`the hub has not read this ${removes ? "removal" : "version"} yet: the plan takes it as the newest`]),
     ...(isPublished || Object.keys(spec.values).length === 0 ? [] : ["its values are not checked yet"]),
     ...(isEmergency(spec) ? ["first 2 people must approve: this is an emergency"] : []),
+    ...(laneOf(spec) === "fast" ? [`in the fast lane: it ${LANE_EFFECTS.fast}`] : []),
     ...(spec.prepare?.approveTakeover ? ["a person must approve each takeover that would change a site"] : []),
     ...waves.flatMap(({ name, sites, soakSeconds }) => {
       const soak = soakSeconds === 0 ? "" : `, soak: ${formatExactDuration(soakSeconds)}`;

@@ -6,6 +6,7 @@ import { equalJson } from "../../../shared/contract/documents/canonical-json.ts"
 import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
 import {
   isEmergency,
+  laneOf,
   type Rollout,
   type RolloutWave,
   writtenWaves,
@@ -13,6 +14,7 @@ import {
 import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { formatDuration } from "../../../shared/format-duration.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
+import { LANE_EFFECTS } from "../../../shared/texts/lane-text.ts";
 import { plannedSoaks } from "../../../shared/waves/auto-waves.ts";
 import { type ChangeLine, fieldChanges, formatChange, weighted, yamlLines } from "../../inspect/field-changes.ts";
 import { type FleetState, lastRunOf, type OpenRollout } from "../fleet-state.ts";
@@ -75,9 +77,12 @@ function renamedRollout({ formerRollouts }: FleetState, { bundle, sites }: Rollo
 function laneLines({ rollout, next, starts }: MovedRollout): ChangeLine[] {
   const { name, file, spec } = next;
   const { lane } = rollout.spec;
-  if (lane === undefined || !starts) return [];
-  if (isEmergency(spec))
-    return weighted("vital", [`${name} takes the ${lane} lane, which skips waves, soaks, windows and freezes`]);
+  const taken = laneOf(spec);
+  if (!starts) return [];
+  if (taken === "fast" && spec.waves !== "auto")
+    return weighted("vital", [`${name} takes the fast lane, but keeps the soaks of its written waves`]);
+  if (taken !== undefined) return weighted("vital", [`${name} takes the ${taken} lane, which ${LANE_EFFECTS[taken]}`]);
+  if (lane === undefined) return [];
   const again = `To use it again, write \`laneVersion: ${spec.version}\` into ${file}`;
   return weighted("vital", [`the ${lane} lane of ${name} was for an earlier version, and ends here. ${again}`]);
 }

@@ -9,13 +9,21 @@ import type { VersionToCheck } from "../../checks/version-to-check.ts";
 import { isValid } from "../../sign/newer-in-history.ts";
 import { noteOverridden } from "../describe/unreached-sites.ts";
 import { entryIdsOf } from "../documents/record-values.ts";
-import { type EntryIds, type FleetState, type FolderBuild, type FolderState, historyOf } from "../fleet-state.ts";
+import {
+  type EntryIds,
+  type FleetState,
+  type FolderBuild,
+  type FolderState,
+  historyOf,
+  type PlanRequest,
+} from "../fleet-state.ts";
 import { someOf, touches } from "../plan.ts";
 import { noteUnlocked, rangesOf } from "../unlocked-sources.ts";
 import { chooseVersions, equalVersions, type VersionChoice } from "./choose-versions.ts";
 import { moveOfFolder, moveOfRollout, versionToCheck } from "./make-move.ts";
 import type { Move, Planning } from "./move.ts";
 import { planPromotions, type RolloutPromotion, startsNewVersion } from "./promotions.ts";
+import { lacksAskedLane } from "./rollout-text.ts";
 import { findPublished, type TrackedRollout, trackRollout } from "./tracked-rollout.ts";
 import { hasContentOf } from "./version-numbers.ts";
 
@@ -53,7 +61,7 @@ export function movesOfFolder(planning: Planning, folder: FolderState, build: Fo
   const chosen = chooseVersions(planning, build, rollouts);
   noteOverridden(planning, build, rollouts);
   if (chosen === null) return { ...none, unchanged: unchanged() };
-  const choices = request.command === "release" ? withHalfSigned(chosen, build, rollouts) : chosen;
+  const choices = request.command === "release" ? withPresentVersions(request, chosen, build, rollouts) : chosen;
   if (request.command === "apply") noteChoices(planning, build, rollouts, choices, own);
   const promotions = planPromotions(planning, build, rollouts, choices);
   const all = choices.flatMap((choice) => {
@@ -81,8 +89,12 @@ export function movesOfFolder(planning: Planning, folder: FolderState, build: Fo
   return { build, own, releases: all, unchanged: all.length === 0 ? unchanged() : null, starts, promotions: left };
 }
 
-/** A further signer of a rollout's order releases the version that the file names already. */
-function withHalfSigned(
+/**
+ * A release may be for the version that the file names already: a further signer signs the
+ * rollout's order, or a person gives that version a lane.
+ */
+function withPresentVersions(
+  request: PlanRequest,
   choices: readonly VersionChoice[],
   build: FolderBuild,
   rollouts: readonly TrackedRollout[],
@@ -92,7 +104,8 @@ function withHalfSigned(
   for (const rollout of rollouts) {
     const { version } = rollout.present;
     const isChosen = choices.some((choice) => choice.rollouts.includes(rollout));
-    if (!rollout.lacksSignatures || isChosen || !equal.includes(version)) continue;
+    const isDue = rollout.lacksSignatures || lacksAskedLane(request, rollout.atBase);
+    if (!isDue || isChosen || !equal.includes(version)) continue;
     const index = all.findIndex((choice) => choice.version === version);
     const same = all[index];
     if (same === undefined) all.push({ version, rollouts: [rollout] });

@@ -13,6 +13,7 @@ import type { Intent, Move, MovedRollout, Planning } from "./move.ts";
 import { type RolloutPromotion, startsNewVersion } from "./promotions.ts";
 import { rolloutWith } from "./rollout-text.ts";
 import { findPublished, type TrackedRollout, trackRollout } from "./tracked-rollout.ts";
+import { unfinishedWork } from "./unfinished-work.ts";
 
 /** Gives the folder's content to the rollouts of these promotions. */
 export function moveOfFolder(
@@ -30,7 +31,7 @@ export function moveOfFolder(
   const rollouts = promotions.map(
     (promotion): MovedRollout => ({
       rollout: promotion.rollout,
-      next: rolloutWith(state, promotion.rollout, manifest),
+      next: rolloutWith({ state, request }, promotion.rollout, manifest),
       starts: startsNewVersion(promotion),
       obstacle: obstacles?.get(promotion.rollout),
       promotion,
@@ -110,7 +111,7 @@ function versionBefore(
 
 /** Gives a published version to one rollout. A new file is compared with the newest version. */
 export function moveOfRollout(
-  { state, plan }: Planning,
+  { state, request, plan }: Planning,
   rollout: TrackedRollout,
   version: string,
   {
@@ -124,7 +125,7 @@ export function moveOfRollout(
   const history = historyOf(state, bundle);
   const after = contentOf(state, bundle, version);
   const before = findContent(state, bundle, atBase?.version ?? history.versions[0]?.manifest.version);
-  const next = cause === "file" ? rollout : rolloutWith(state, rollout, after.manifest);
+  const next = cause === "file" ? rollout : rolloutWith({ state, request }, rollout, after.manifest);
   const rollouts = [{ rollout, next, starts: true, promotion }];
   const goesBack = isHigherVersion(atBase?.version ?? "", version);
   // A person who names a version again that this file was reverted from wants to try it again.
@@ -212,7 +213,11 @@ export function versionToCheck(state: FleetState, subject: Subject, moved: reado
     folder,
     acceptance: folder?.built.acceptance ?? { file: rollouts[0]?.file ?? "", names },
     mayBeSkipped: folder?.source.mayBeSkipped ?? sources.some((each) => each.mayBeSkipped),
-    rollouts: moved.map(({ rollout, next }) => ({ ...checked(rollout), spec: next.spec })),
+    rollouts: moved.map(({ rollout, next }, index) => ({
+      ...checked(rollout),
+      spec: next.spec,
+      unfinished: unfinishedWork(state, onMain[index] ?? rollout, next),
+    })),
     otherRollouts: neighbours.map(checked),
     history: historyOf(state, bundle),
     baseline: baselineOf(state, subjectOfBaseline),

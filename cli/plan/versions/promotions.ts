@@ -19,9 +19,10 @@ import { isSelected } from "../describe/site-moves.ts";
 import { contentOf, type FleetState, type FolderBuild, findContent, rolloutAtHub } from "../fleet-state.ts";
 import { stableOf } from "./baseline.ts";
 import type { Choosing, VersionChoice } from "./choose-versions.ts";
-import { laneIsFor } from "./rollout-text.ts";
+import { laneFor } from "./rollout-text.ts";
 import { findPublished, type TrackedRollout, wentBack } from "./tracked-rollout.ts";
 import { keepsAllOf, takesBack } from "./undone-changes.ts";
+import { hasLane } from "./unfinished-work.ts";
 import { hasContentOf } from "./version-numbers.ts";
 
 /** Says what one job does with a rollout's file, and with its list of waiting versions. */
@@ -61,7 +62,9 @@ export function planPromotions(
       present: pathVersion(present.version, build),
       wanted: pathVersion(wanted, build),
       change: goesForward ? changeOf(state, build, rollout, choice) : "none",
-      isAskedFor: goesForward && (request.command === "release" || laneIsFor(state, rollout, wanted)),
+      isAskedFor:
+        goesForward && (request.command === "release" || laneFor({ state, request }, rollout, wanted) !== undefined),
+      isInHurry: hasLane(state, rollout, present.version, "fast"),
       precedesTrouble: rollouts.flatMap((other) => (precedesTrouble(state, rollout, other.name) ? other.name : [])),
       waiting: waiting.map(({ manifest }) => pathVersion(manifest.version, build)),
       undone: goesForward ? undoneVersions(state, build, rollout) : [],

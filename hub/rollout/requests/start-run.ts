@@ -1,3 +1,4 @@
+import { withoutLane } from "../../../shared/contract/documents/rollout.ts";
 import { withPlannedPace } from "../../../shared/waves/auto-waves.ts";
 import { createPlan } from "../../../shared/waves/create-plan.ts";
 import { jobsOfDowngrades } from "../../../shared/waves/finished-jobs.ts";
@@ -71,7 +72,9 @@ export function startRun(
   const had = continued === undefined ? sitesWith(past, facts, fleet) : continued.plan.had;
   const repeats = continued === undefined ? repeatedFor(past, last, history, had, members) : repeatsFor(continued);
   const cargo = repeats === "records" ? "records" : "version";
-  const planned = planOwnSites({ ...order, seed, cargo }, succession.continued, facts, fleet);
+  // The fast lane was meant for the version, and not for site records that come later.
+  const spec = cargo === "records" && order.spec.lane === "fast" ? withoutLane(order.spec) : order.spec;
+  const planned = planOwnSites({ ...order, spec, seed, cargo }, succession.continued, facts, fleet);
   const whole = withBrokenSitesKept(planned, isUnfinished ? last : undefined);
   // A person who runs `start` asks for the newest records.
   const preceding = order.reason === undefined ? lastRunOf(facts, past.rollout) : undefined;
@@ -106,7 +109,7 @@ export function startRun(
     ...order,
     ...(checks && { stopChecks: checks }),
     ...UNTOUCHED,
-    spec: withPlannedPace(order.spec, plan),
+    spec: withPlannedPace(spec, plan),
     purpose: withRepeats(purpose, repeats),
     ...revertHints(past, repeats, facts),
     lifts,

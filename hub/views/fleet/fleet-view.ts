@@ -7,7 +7,7 @@ import type {
   RunView,
   SiteView,
 } from "../../../shared/contract/api/fleet.ts";
-import { isEmergency } from "../../../shared/contract/documents/rollout.ts";
+import { laneOf } from "../../../shared/contract/documents/rollout.ts";
 import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { healthOfState, shownState } from "../../../shared/findings/site-state.ts";
 import { OUTAGE_AFTER_MS } from "../../../shared/findings/status/silence.ts";
@@ -153,10 +153,10 @@ export function rolloutList(snapshot: Snapshot, { commit, isWanted = () => true,
 function ignoredLane(name: string, { rolloutFiles, runs }: Snapshot): string | undefined {
   const file = rolloutFiles?.get(name);
   if (file?.kind !== "read" || file.spec.lane === undefined) return undefined;
-  const isInLane = runs.findLast(({ run }) => run.rollout === name)?.run.spec.lane !== undefined;
-  if (isInLane || (isEmergency(file.spec) && !file.isLaneEarly)) return undefined;
-  const { version, laneVersion = "the next version, because more than that file has changed" } = file.spec;
-  return `The emergency lane in rollouts/${name}.yaml is for ${laneVersion}. To use it for ${version}, write \`laneVersion: ${version}\` there.`;
+  const isInLane = runs.findLast(({ run }) => run.rollout === name)?.run.spec.lane === file.spec.lane;
+  if (isInLane || (laneOf(file.spec) !== undefined && !file.isLaneEarly)) return undefined;
+  const { version, lane, laneVersion = "the next version, because more than that file has changed" } = file.spec;
+  return `The ${lane} lane in rollouts/${name}.yaml is for ${laneVersion}. To use it for ${version}, write \`laneVersion: ${version}\` there.`;
 }
 
 /** A refused site record is only a warning of the repository, and does not hold a push back. */

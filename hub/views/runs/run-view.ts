@@ -139,6 +139,7 @@ function headOf(
     | "wasReverted"
     | "versionWasReverted"
     | "isEmergency"
+    | "isFast"
   > {
   return {
     id: run.id,
@@ -151,6 +152,7 @@ function headOf(
     since: formatTimestamp(phaseSince(run)),
     ...(run.phase.kind === "superseded" && accounts.isReverted(run) && { wasReverted: true }),
     ...("spec" in run && run.spec.lane === "emergency" && { isEmergency: true }),
+    ...("spec" in run && run.spec.lane === "fast" && { isFast: true }),
     ...(accounts.revertSince(run) && { versionWasReverted: true }),
   };
 }

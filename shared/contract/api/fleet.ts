@@ -312,6 +312,8 @@ export const runView = z.object({
   back: z.boolean(),
   /** Is set if the run is in the emergency lane. */
   isEmergency: z.exactOptional(z.literal(true)),
+  /** Is set if the run is in the fast lane. */
+  isFast: z.exactOptional(z.literal(true)),
   /**
    * Is set if the run only brings new site records, and each site keeps its version. `version` is
    * then the stable version, which may differ from the version in the rollout file.

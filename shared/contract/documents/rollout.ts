@@ -99,6 +99,9 @@ function waveProblem(entry: z.infer<typeof wave>): { key: string; message: strin
   return null;
 }
 
+export const LANES = ["fast", "emergency"] as const;
+export type Lane = (typeof LANES)[number];
+
 const rolloutKeys = z.strictObject({
   kind: z.literal("Rollout/v1"),
   bundle: dnsLabel,
@@ -143,7 +146,7 @@ const rolloutKeys = z.strictObject({
   late: z.optional(z.enum(["next", "last", "ignore"])),
   windows: z.optional(z.array(updateWindow)),
   after: z.optional(z.array(z.strictObject({ rollout: dnsLabel, soak: z.optional(duration) }))),
-  lane: z.optional(z.literal("emergency")),
+  lane: z.optional(z.enum(LANES)),
   /** The lane applies only while the file names this version. */
   laneVersion: z.optional(version),
   /** The rollout keeps its sites even if a run of another rollout begins later. */
@@ -153,7 +156,7 @@ const rolloutKeys = z.strictObject({
 export const rolloutFile = rolloutKeys.check(
   z.refine(({ lane, laneVersion }) => laneVersion === undefined || lane !== undefined, {
     path: ["laneVersion"],
-    message: "says which version a lane is for, but the file has no lane: remove this line, or add `lane: emergency`",
+    message: "says which version a lane is for, but the file has no lane: remove this line, or add `lane`",
   }),
 );
 
@@ -194,15 +197,22 @@ export function withRolloutDefaults(file: RolloutFile) {
 /** Returns the settings with a lane only if it is for their version, and without `laneVersion`. */
 export function withEffectiveLane(spec: Rollout): Rollout {
   const { laneVersion: _, ...rest } = spec;
-  return isEmergency(spec) ? rest : withoutLane(rest);
+  return laneOf(spec) === undefined ? withoutLane(rest) : rest;
 }
 
 export function withoutLane({ lane: _lane, laneVersion: _laneVersion, ...spec }: Rollout): Rollout {
   return spec;
 }
 
-export function isEmergency(spec: Pick<Rollout, "version" | "lane" | "laneVersion">): boolean {
-  return spec.lane === "emergency" && (spec.laneVersion ?? spec.version) === spec.version;
+type WithLane = Pick<Rollout, "version" | "lane" | "laneVersion">;
+
+/** Returns undefined if the file has no lane, or if its lane is for another version. */
+export function laneOf({ version: named, lane, laneVersion = named }: WithLane): Lane | undefined {
+  return laneVersion === named ? lane : undefined;
+}
+
+export function isEmergency(spec: WithLane): boolean {
+  return laneOf(spec) === "emergency";
 }
 
 /** Returns the waves that the file itself lists. With `waves: auto`, there are none. */

@@ -31,7 +31,7 @@ test.each<[string, Step[], string]>([
   const { text, run } = await team.production();
   expect(text).toContain(`version: ${version}\nlaneVersion: ${version}\n`);
   expect(run).toMatchObject({ version, isEmergency: true });
-  expect(team.output).toContain("takes the emergency lane, which skips waves, soaks, windows and freezes");
+  expect(team.output).toContain("takes the emergency lane, which skips planned waves, soaks, windows and freezes");
 });
 
 test("the bad version does not go fast while the lane waits for the fix's version", async () => {

@@ -25,6 +25,8 @@ export interface Conditions {
   isHubSilent?: boolean;
   /** Is true if the job ends at its first push to `main`, when it may have published a version. */
   isCancelled?: boolean;
+  /** This is the value of `skerry release --lane`. */
+  lane?: PlanRequest["lane"];
 }
 
 export interface Planned extends Plan {
@@ -87,7 +89,8 @@ export class Pipeline {
   release(files: Edit["files"], conditions: Conditions = {}, version?: string): Planned {
     const { main } = this.repository;
     const workTree = (withEdits(main, [{ message: "", files }], 0)[0] as Commit).tree;
-    const planned = this.#plan({ command: "release", isDryRun: false, version }, conditions, { log: main, workTree });
+    const request = { command: "release", isDryRun: false, version, lane: conditions.lane } as const;
+    const planned = this.#plan(request, conditions, { log: main, workTree });
     if (planned.notices.some(({ error }) => error !== undefined)) return planned;
     for (const { action } of planned.steps) {
       if (action?.kind !== "release") continue;

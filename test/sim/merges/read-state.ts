@@ -33,6 +33,7 @@ import {
   ROOT,
   sourceIn,
   type Tree,
+  withEdits,
 } from "./repository.ts";
 import { FOLDER, rolloutPath, versionIn } from "./sources.ts";
 
@@ -153,6 +154,7 @@ function withPast(reading: Reading, rollout: RolloutState, built: FolderBuild, i
     mergedAt: isEdited || isProposed || newest === undefined ? null : (Math.floor(newest.at / 1000) + 1) * 1000,
     uneditedSince,
     lane: readLane(log, rollout, present),
+    contentMerges: contentMerges(reading, lastJob),
   };
   return { ...rollout, past };
 }
@@ -182,6 +184,12 @@ function contentChanges(log: readonly Commit[], since: string): Commit[] {
   return commitsSince(log, since).filter(
     (commit, index) => changesFolder(commit) && contentOf(commit) !== contentOf(log[index + 1] as Commit),
   );
+}
+
+function contentMerges({ repository, log, workTree }: Reading, since: string): string[] {
+  const all = contentChanges(withEdits(log, [{ message: "", files: workTree }], 0), since);
+  const merges = Map.groupBy(all, (commit) => (repository.main.includes(commit) ? commit.at : "proposed"));
+  return [...merges.values()].map(([newest]) => newest?.id.slice(0, 7) ?? "");
 }
 
 function readLane(log: readonly Commit[], rollout: RolloutState, present: PastVersion): RolloutPast["lane"] {

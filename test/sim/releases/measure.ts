@@ -48,7 +48,7 @@ export async function measure(options: Options, print: Print): Promise<boolean> 
     ...measureGood(scenes(options.releases, false), print),
     ...measureBad(scenes(options["bad-releases"], true), print),
   };
-  const goals = situation === "plain" ? GOALS[sites] : undefined;
+  const goals = situation === "plain" && file !== "fast" ? GOALS[sites] : undefined;
   return Object.entries(goals ?? {}).every(([name, goal]) => (figures[name] ?? 0) <= goal);
 }
 
@@ -73,7 +73,7 @@ function undisturbedMs({ world, ...scene }: Scene): number {
     .slice(0, 40)
     .map(({ index, isLab, region }) => ({ index, isLab, region, link: [], power: [] }));
   const situation = { watchedMs: DAY, ...(scene.situation.file && { file: scene.situation.file }) };
-  if (situation.file !== undefined)
+  if (situation.file !== undefined || scene.file === FILES.fast)
     return new Release({ ...scene, world: { ...world, sites }, situation }).play().lastWaveMs;
   return plannedSoaks(world.sites.length).reduce((sum, seconds) => sum + 1000 * seconds, 0);
 }

@@ -1,6 +1,8 @@
 /** This file lists what a row of the tables can expect. */
+
 import { waitLabel } from "../../../../hub/features/metrics/wait-label.ts";
 import { isRollbackRun, repeatsFor } from "../../../../hub/rollout/model/purpose.ts";
+import { soakOf } from "../../../../hub/rollout/model/run.ts";
 import { rollbackPreview } from "../../../../hub/rollout/requests/record-revert.ts";
 import { unapprovedSites } from "../../../../hub/rollout/requests/takeover.ts";
 import { upgradeWaits } from "../../../../hub/rollout/requests/upgrade-waits.ts";
@@ -61,6 +63,7 @@ const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standi
   "also has stable": ({ standing }) => words(standing.otherStables ?? []),
   serves: ({ standing }) => words([...(standing.serves ?? [])].toSorted()),
   plans: ({ run }) => words(run.plan.waves.flatMap(({ sites }) => sites).toSorted()),
+  soaks: ({ run }) => words(run.plan.waves.map((wave) => `${soakOf(run, wave) / 60}m`)),
   "begins with": ({ run }) => words((run.plan.waves[0]?.sites ?? []).toSorted()),
   "leaves out": ({ run }) => words(run.plan.left.map(({ site, why }) => `${site}: ${why}`)),
   "asks to approve": ({ run }) => words(unapprovedSites(run)),

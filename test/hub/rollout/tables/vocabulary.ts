@@ -69,6 +69,8 @@ export const SETTINGS: Readonly<Record<string, object>> = {
   "an-hour-after-south": { after: [{ rollout: "south", soak: "1h" }] },
   "pausing-for-crashes": { crashes: "pause" },
   emergency: { lane: "emergency" },
+  fast: { lane: "fast" },
+  planned: { waves: "auto" },
 };
 
 function onFailure(then: string, limits: object = {}): object {
