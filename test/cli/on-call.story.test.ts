@@ -112,7 +112,9 @@ test("one command answers each question of the guide, as the guide shows it", as
   expect([foundBy("pos"), foundBy("cameras")]).toEqual([[ROLLED_OUT, BUILT, MERGE], []]);
 
   await lab.ask("revert", "pos-2");
-  expect(await skerry("rollout ls --commit 7d2e5b4")).toMatch(/It runs at 0 of 10 sites. .* pos was reverted/);
+  expect(await skerry("rollout ls --commit 7d2e5b4")).toMatch(
+    /It was reverted or aborted in pos\. It runs at 0 of 10 /,
+  );
 
   // A hotfix is built later, but from a folder that lacks the merge.
   lab.publish(3, undefined, { source: { repo: "", commit: ROLLED_OUT, path: "bundles/pos-hotfix", inputs: {} } });
