@@ -39,6 +39,7 @@ fleet:
   - import-report.ts
   - lost-decisions.ts
   - pause-entry.ts
+  - reachability.ts
   - reconnects.ts
   - requests.ts
   - share-parts.ts
@@ -244,8 +245,10 @@ views:
   - pages/fleet-moment.ts
   - pages/page-view.ts
   - pages/run-page.ts
+  - pages/search-words.ts
   - pages/site-search.ts
   - pages/site-table.ts
+  - pages/site-verbs.ts
   - runs/other-rollouts.ts
   - runs/rollout-details.ts
   - runs/promotion-view.ts

@@ -31,8 +31,8 @@ import {
   type Store,
   type Writer,
 } from "../store/store.ts";
-import { connectionOf } from "../views/sites/connection.ts";
-import type { HubPort, SitePreview, Snapshot } from "../views/snapshot.ts";
+import { connectionOf, siteAsShown } from "../views/sites/connection.ts";
+import type { HubPort, PreviewFacts, SitePreview, Snapshot } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
 import { logAuditEntry, operationAuditEntry, recordAuditEntries, rootAuditEntries } from "./audit-entries.ts";
 import { planBundleRevert } from "./bundle-revert.ts";
@@ -269,12 +269,11 @@ export class Engine implements HubPort, BusEvents {
     const site = this.state.site(id);
     if (member === undefined) return site;
     const runs = snapshot.runs.filter(({ run }) => !isFinal(run));
-    const isOffline = member.retired || connectionOf(member, { ...snapshot, runs }) === "offline";
-    return isOffline ? { ...site, presence: "offline" } : site;
+    return siteAsShown({ ...member, site }, connectionOf(member, { ...snapshot, runs }));
   }
 
-  previewSite(site: string, bundles: readonly string[]): SitePreview {
-    return previewSiteCommands(site, bundles, this.state, this.options.clock.now());
+  previewSite(site: string, bundles: readonly string[], facts: PreviewFacts = new Map()): SitePreview {
+    return previewSiteCommands(site, bundles, { state: this.state, now: this.options.clock.now(), facts });
   }
 
   previewRollback(run: string, sites?: Pick<ReadonlySet<string>, "has">): RollbackPreview | null {

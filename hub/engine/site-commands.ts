@@ -6,19 +6,25 @@ import { isRepeated } from "../fleet/requests.ts";
 import type { FleetMember, Hold, Pin, Site } from "../fleet/site.ts";
 import type { SiteCommand } from "../people/commands.ts";
 import { factsOfBundle } from "../rollout/facts/bundle-facts.ts";
-import { siteState } from "../rollout/facts/evidence.ts";
+import { queuedOrder, siteState } from "../rollout/facts/evidence.ts";
 import { rolloutOf } from "../rollout/model/run-id.ts";
 import { outdatedError } from "../rollout/requests/seen-state.ts";
 import { askAgain, revertSite } from "../rollout/requests/site-requests.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
-import type { SitePreview } from "../views/snapshot.ts";
+import type { PreviewFacts, SitePreview } from "../views/snapshot.ts";
 import { auditEntries } from "./audit-entries.ts";
 import type { EngineState } from "./engine-state.ts";
 
 interface Changed {
   site: Site;
   message: string;
+}
+
+interface Moment {
+  state: EngineState;
+  now: number;
+  facts: PreviewFacts;
 }
 
 /**
@@ -44,7 +50,7 @@ export function planSiteCommand(
   if (!isRepeatable && isRepeated(member.site.requests?.slice(-1), request)) {
     return { batch: {}, message: `${id}: this ${verb} was done before; to do it once more, give another reason` };
   }
-  const { site, message } = changeSite(command, member, state, now);
+  const { site, message } = changeSite(command, member, { state, now, facts: new Map() });
   // The reason comes last, because long events are cut at the end.
   const news = `${id}: ${verb} by ${who}: ${isHoldVerb ? reason : `${message}; reason: ${reason}`}`;
   const audited = { action: verb, target: `site ${id}`, who, reason, origin, result: message };
@@ -59,17 +65,12 @@ export function planSiteCommand(
 }
 
 /** The preview runs the code of the commands and discards the result, so it cannot differ. */
-export function previewSiteCommands(
-  id: string,
-  bundles: readonly string[],
-  state: EngineState,
-  now: number,
-): SitePreview {
-  const member = state.members.get(id);
+export function previewSiteCommands(id: string, bundles: readonly string[], moment: Moment): SitePreview {
+  const member = moment.state.members.get(id);
+  if (member === undefined) return { verbs: [], revertsTo: new Map() };
   const attempt = (verb: SiteCommand["verb"], concerned: readonly string[]): Site | null => {
-    if (member === undefined) return null;
     try {
-      return changeSite({ site: id, verb, who: "", reason: "", bundles: concerned }, member, state, now).site;
+      return changeSite({ site: id, verb, who: "", reason: "", bundles: concerned }, member, moment).site;
     } catch (error) {
       if (error instanceof AppError) return null;
       throw error;
@@ -79,16 +80,21 @@ export function previewSiteCommands(
     const pin = ownValue(attempt("revert", [bundle])?.asked ?? {}, bundle)?.pin;
     return pin === undefined ? [] : [[bundle, pin.target.version]];
   });
-  const isNew = (verb: SiteCommand["verb"]): boolean => verb !== "hold" || member?.site.hold === undefined;
+  // The hub also accepts a second hold, and a retry of what is queued, but these add nothing.
+  const isNew = (verb: SiteCommand["verb"]): boolean => verb !== "hold" || member.site.hold === undefined;
+  const notQueued = bundles.filter((bundle) => {
+    const order = queuedOrder(member, bundle);
+    return order === undefined || order.verb === "revert";
+  });
   return {
-    verbs: SITE_VERBS.filter((verb) => isNew(verb) && attempt(verb, bundles) !== null),
+    verbs: SITE_VERBS.filter((verb) => isNew(verb) && attempt(verb, notQueued) !== null),
     revertsTo: new Map(revertsTo),
   };
 }
 
-function changeSite(command: SiteCommand, member: FleetMember, state: EngineState, now: number): Changed {
+function changeSite(command: SiteCommand, member: FleetMember, moment: Moment): Changed {
   const isHoldVerb = command.verb === "hold" || command.verb === "release";
-  return isHoldVerb ? changeHold(command, member.site, now) : changeBundles(command, member, state, now);
+  return isHoldVerb ? changeHold(command, member.site, moment.now) : changeBundles(command, member, moment);
 }
 
 /**
@@ -138,7 +144,8 @@ function waitsForDiskSpace({ report }: Site, bundle: string): boolean {
   return report?.body.images?.some((images) => images.bundle === bundle && images.needsDiskSpace) === true;
 }
 
-function changeBundles(command: SiteCommand, member: FleetMember, state: EngineState, now: number): Changed {
+function changeBundles(command: SiteCommand, member: FleetMember, moment: Moment): Changed {
+  const { state, now } = moment;
   const { verb, bundles, who, reason } = command;
   const { id, site, record } = member;
   if (verb === "sync") {
@@ -156,7 +163,8 @@ function changeBundles(command: SiteCommand, member: FleetMember, state: EngineS
     else done.push("tries its download again as soon as the disk has space");
   }
   for (const bundle of concerned) {
-    const [ofBundle, facts] = [siteState(member, bundle), factsOfBundle(bundle, state.hubFacts(), now)];
+    const ofBundle = siteState(member, bundle);
+    const facts = moment.facts.getOrInsertComputed(bundle, () => factsOfBundle(bundle, state.hubFacts(), now));
     const answer =
       verb === "revert"
         ? revertSite(ofBundle, facts, state.versionObjects())

@@ -2,8 +2,9 @@ import type { Context, Hono } from "hono";
 import { etag } from "hono/etag";
 import * as z from "zod/mini";
 import { textPattern } from "../../shared/contract/documents/schema-types.ts";
-import { validate, validationIssues } from "../../shared/contract/documents/validate.ts";
+import { validationIssues } from "../../shared/contract/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import type { Permission } from "../../shared/user-roles.ts";
 import { VersionLog } from "../views/bundles/version-log.ts";
 import { authorize, type SignedInCaller, seenBy, signedInCaller } from "./auth/auth.ts";
@@ -15,6 +16,7 @@ import { problemResponse } from "./problem-response.ts";
 import { limitBody, parseJsonBody } from "./request-body.ts";
 
 const COMMAND_MAX_BYTES = 16 * 1024;
+const MAX_FAULTS = 3;
 
 /** The router, the OpenAPI document and the reference all follow from this declaration. */
 export interface ApiRoute {
@@ -162,7 +164,16 @@ async function readBody<Body extends z.ZodMiniObject>(
 ): Promise<z.output<Body>> {
   if (schema === undefined) return {} as z.output<Body>;
   const fix = `send a JSON object; its fields are ${Object.keys(schema.shape).join(", ")}`;
-  return validate(schema, parseJsonBody(await context.req.text(), fix), "request") as z.output<Body>;
+  const result = schema.safeParse(parseJsonBody(await context.req.text(), fix), { reportInput: true });
+  if (result.success) return result.data;
+  const issues = validationIssues(result.error.issues);
+  const faults = issues.map(({ path, message, key }) => {
+    if (key === "unknown" || path === "") return message;
+    return `the field "${path.slice(1)}" ${key === "missing" ? "is " : ""}${message}`;
+  });
+  // A person who has typed a wrong value into a dialog needs no advice about JSON.
+  const isOfValues = issues.every(({ path, key }) => path !== "" && key === undefined);
+  throw new AppError("schema", `the request is not valid: ${listFirst(faults, MAX_FAULTS)}`, isOfValues ? {} : { fix });
 }
 
 function statedName(fields: object): string | undefined {

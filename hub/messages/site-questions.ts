@@ -1,9 +1,8 @@
-import { formatTimestamp } from "../../shared/contract/documents/schema-types.ts";
 import type { Answer } from "../../shared/contract/messages/protocol.ts";
 import type { LogQuery, SiteLogs } from "../../shared/contract/messages/site-logs.ts";
 import { type OperationRequest } from "../../shared/contract/messages/site-operation.ts";
-import { isAgentTooOld, OLDEST_AGENT } from "../../shared/features.ts";
 import type { Clock } from "../../shared/ports.ts";
+import { whyNotAsked } from "../fleet/reachability.ts";
 import type { Site } from "../fleet/site.ts";
 import type { OperationOutcome } from "../people/commands.ts";
 import type { ObjectsAnswer } from "../views/snapshot.ts";
@@ -108,11 +107,4 @@ export class SiteQuestions {
     this.ask({ ...question, site: site.id, id, timeoutMs: ANSWER_TIMEOUT_MS });
     return promise;
   }
-}
-
-function whyNotAsked({ agent, heardAt, presence }: Site): string | null {
-  if (heardAt === 0) return "the site has never connected";
-  if (presence === "offline") return `the site is offline, last heard ${formatTimestamp(heardAt)}`;
-  if (isAgentTooOld(agent)) return `its agent ${agent} is too old: upgrade it to ${OLDEST_AGENT} or newer`;
-  return null;
 }

@@ -30,6 +30,7 @@ import type {
 import type { RepositoryState, RolloutFile } from "../repository/repository-state.ts";
 import type { LostHistory } from "../repository/seen-history.ts";
 import type { Blocker } from "../rollout/facts/blockers.ts";
+import type { BundleFacts } from "../rollout/facts/bundle-facts.ts";
 import { type AnyRun, type ArchivedRun, oldestFirst } from "../rollout/model/archived-run.ts";
 import type { RunOutlook } from "../rollout/model/outlook.ts";
 import type { Run } from "../rollout/model/run.ts";
@@ -60,7 +61,7 @@ export interface Snapshot {
    * Is set for a person with a limited role. `archive` has the older runs that selected one of the
    * person's sites. They may name other sites, so only the accounts of versions read them.
    */
-  limited?: { archive: readonly ArchivedRun[]; isPartial(bundle: string): boolean };
+  limited?: { archive: readonly ArchivedRun[]; isPartial(bundle: string): boolean; mayRevert(bundle: string): boolean };
   rollouts: readonly SeenRollout[];
   /** There is one standing for each rollout that has a run, once the hub has made a decision. */
   standings?: readonly Standing[];
@@ -134,6 +135,9 @@ export interface SitePreview {
   revertsTo: ReadonlyMap<string, string>;
 }
 
+/** Previews that are made at the same moment share the facts of each bundle in this map. */
+export type PreviewFacts = Map<string, BundleFacts>;
+
 /** Describes a rollout file that is not in the fleet repository. */
 export type DraftFile = { name: string } & Pick<Extract<RolloutFile, { kind: "read" }>, "sha256" | "spec" | "where">;
 
@@ -158,7 +162,7 @@ export interface HubPort {
   /** Says what the hub would do at once if it read this file. */
   previewFile(file: DraftFile): FilePreview;
   /** Tries the commands for these bundles of a site, without carrying them out. */
-  previewSite(site: string, bundles: readonly string[]): SitePreview;
+  previewSite(site: string, bundles: readonly string[], facts?: PreviewFacts): SitePreview;
   /** Returns the newest events first. `before` is a row number for paging. */
   events(query: { site?: string; before?: number; limit: number }): Promise<StoredEvent[]>;
   /**

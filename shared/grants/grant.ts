@@ -55,6 +55,11 @@ export function grantsFor(grants: readonly Grant[], verb: Permission): Grant[] {
   return grants.filter(({ roles }) => isPermitted(roles, verb));
 }
 
+/** Says whether one of the grants allows the verb at this place. */
+export function permits(grants: readonly Grant[], verb: Permission, place: Place): boolean {
+  return grantsFor(grants, verb).some((each) => covers(each, place));
+}
+
 /** Describes a grant's limits for people, such as `bundles pos*` and `sites team=north`. */
 export function describeLimits({
   bundles,

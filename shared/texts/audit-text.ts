@@ -2,8 +2,28 @@ import type { AuditList } from "../contract/api/people.ts";
 import { shortenDigestsIn } from "../contract/documents/short-digests.ts";
 import { isJsonObject } from "../kubernetes/kube-object.ts";
 
+type Entry = AuditList["entries"][number];
+
+const PROOF: Readonly<Record<Entry["by"], string>> = {
+  token: "own token",
+  session: "signed in",
+  login: "signed in with skerry login",
+  "shared-token": "name not proved: the hub's token",
+  command: "at the machine of the hub",
+  commit: "author of a commit",
+  none: "not signed in",
+};
+
+/** Says how the hub knows who it was, and from where. For example: `own token, from 10.0.0.7`. */
+export function auditProof(entry: Pick<Entry, "by" | "action" | "address" | "claimedAddress">): string {
+  const { by, action, address, claimedAddress } = entry;
+  const proof = by === "commit" && action !== "start" ? "signature" : PROOF[by];
+  const from = [address, claimedAddress === null ? null : `for ${claimedAddress}`].filter((part) => part !== null);
+  return from.length === 0 ? proof : `${proof}, from ${from.join(" ")}`;
+}
+
 /** Returns one line for each field that has changed, such as `phase: rolling → paused`. */
-export function auditChanges({ before, after }: Pick<AuditList["entries"][number], "before" | "after">): string[] {
+export function auditChanges({ before, after }: Pick<Entry, "before" | "after">): string[] {
   return Object.entries(after ?? {}).flatMap(([name, value]) => {
     const [old, now] = [textOf(before?.[name]), textOf(value)];
     if (old === now) return [];

@@ -15,7 +15,7 @@ export function namesIn(text: string, nameOf: (id: string) => string | undefined
  * An id such as `canary` or `12` stays, because it may be an ordinary word of the sentence. So does
  * an id in a command, which is between backticks.
  */
-export function withSiteNames(text: string, names: Names): string {
+export function withSiteNames(text: string, names: Pick<Names, "get">): string {
   return text.replace(/`[^`]*`|(?<![^\s(])(?<!\b(?:node|wave|rollout|run) )[a-z0-9-]+(?=[,.:;)]*(?:\s|$))/g, (word) =>
     /^(?:[a-z]+|\d+)$/.test(word) ? word : (names.get(word) ?? word),
   );

@@ -30,7 +30,8 @@ export function atTime(at: string, now: ReaderNow): string {
   return day === null ? `at ${time}` : `${day.isDate ? "on " : ""}${day.text} at ${time}`;
 }
 
-const SENTENCE_TIME = /(?<!\S)(at|From|since|until|heard) (\d{4}-\d\d-\d\d)(?:T(\d\d:\d\d):\d\dZ| (\d\d:\d\d) UTC)/g;
+const SENTENCE_TIME =
+  /(?<!\S)(at|[Ff]rom|since|until|heard|shows|includes) (\d{4}-\d\d-\d\d)(?:T(\d\d:\d\d):\d\dZ| (\d\d:\d\d) UTC)/g;
 
 /** The finished sentences of the API have their times in UTC. This gives them the reader's zone. */
 export function withLocalTimes(text: string, now: ReaderNow): string {

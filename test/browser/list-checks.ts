@@ -84,6 +84,38 @@ export const LIST_CHECKS: readonly Check[] = [
     },
   },
   {
+    what: "the next page of a list begins at its top",
+    run: async (stage) => {
+      stage.hub.show(essen(120));
+      const page = await stage.open({}, "sites");
+      await page.getByRole("link", { name: "Next" }).click();
+      await page.getByText("51 to 100 of 120 sites").waitFor();
+      const first = await page.locator(".site-table tbody tr").first().boundingBox();
+      assert.ok(first !== null && first.y > 0 && first.y < (page.viewportSize()?.height ?? 0));
+    },
+  },
+  {
+    what: "selected sites stay ticked after Back, and stay in sight when their list is empty",
+    run: async (stage) => {
+      stage.hub.show(essen(26, { 1: "failed" }));
+      const page = await stage.open({}, "sites?is=failed");
+      await counts(page.locator(".site-table tbody tr"), 1);
+      await page.getByLabel("Select Essen 1", { exact: true }).check();
+      await page.getByRole("link", { name: "Essen 1", exact: true }).click();
+      await page.getByRole("link", { name: "Compare" }).waitFor();
+      await page.goBack();
+      assert.ok(await page.getByLabel("Select Essen 1", { exact: true }).isChecked());
+      stage.hub.show(essen(26));
+      await page.getByText("No site matches the filter.").waitFor();
+      const selection = page.getByRole("group", { name: "Selected sites" });
+      await selection.getByText("1 not in this list: Essen 1").waitFor();
+      await selection.getByRole("button", { name: "Hold" }).waitFor();
+      // The hub of this test does not offer to release the site.
+      await counts(selection.getByRole("button", { name: "Release" }), 0);
+      await stage.shot(page, "sites-selected-empty", false);
+    },
+  },
+  {
     what: "several sites are selected and held at once, also if one of them refuses",
     run: async (stage) => {
       stage.hub.show(essen(26, { 1: "failed", 2: "offline" }));

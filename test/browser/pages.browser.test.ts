@@ -16,6 +16,7 @@ import { KEYBOARD_CHECKS } from "./keyboard-checks.ts";
 import { LIST_CHECKS } from "./list-checks.ts";
 import { LOGS_CHECKS } from "./logs-check.ts";
 import { OBJECTS_CHECKS } from "./objects-check.ts";
+import { OFFER_CHECKS } from "./offer-checks.ts";
 import { rollOutByClicking } from "./real-rollout.ts";
 import { REPAIR_CHECKS } from "./repair-check.ts";
 import { ROLLOUT_CHECKS } from "./rollout-checks.ts";
@@ -37,6 +38,7 @@ const CHECKS: readonly Check[] = [
   ...OBJECTS_CHECKS,
   ...LOGS_CHECKS,
   ...REPAIR_CHECKS,
+  ...OFFER_CHECKS,
   IMAGES_CHECK,
   ...KEYBOARD_CHECKS,
   ...ACCESS_CHECKS,

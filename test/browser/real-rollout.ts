@@ -64,7 +64,7 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await everySiteRuns(fleet, "1.0.0", fleet.sites);
     await page.getByText(/^Reverted by /).waitFor(STEP);
     // The chart keeps the version that was reverted, and no site is on it any more.
-    await page.getByText("1.1.0 (failed): 0 sites").waitFor(STEP);
+    await page.getByText("1.1.0 (reverted): 0 sites").waitFor(STEP);
     assert.equal(await colourOf(page, "1.0.0"), firstColour, "a newer version and its revert change no colour");
     assert.notEqual(await colourOf(page, "1.1.0"), firstColour);
     const { history } = await page.evaluate(async () => (await fetch("/api/v1/bundles/pos")).json());

@@ -7,7 +7,8 @@ import { auditList } from "../../../shared/contract/api/people.ts";
 import { timestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { formatCsv } from "../../../shared/format-csv.ts";
 import { isLimited } from "../../../shared/grants/grant.ts";
-import { auditChanges } from "../../../shared/texts/audit-text.ts";
+import { auditChanges, auditProof } from "../../../shared/texts/audit-text.ts";
+import { rowFilter } from "../../views/pages/search-words.ts";
 import { type ApiRoute, parseQuery, positiveNumber, readRoute } from "../api-route.ts";
 import { seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions, PeopleOptions } from "../options.ts";
@@ -24,12 +25,13 @@ const auditQuery = z.strictObject({
   until: z.optional(timestamp),
   /** The name of the person must contain this text. */
   who: z.optional(z.string()),
-  /** The action, the target, a site's name, the change or the reason must contain this text. */
+  /** The entry, with the name of its site, must contain each word and each text in quotes. */
   find: z.optional(z.string()),
 });
 
 type Query = z.output<typeof auditQuery>;
-type NameOf = (row: AuditRow) => string;
+/** Maps targets such as `site s-17` to the display names of their sites. */
+type Names = ReadonlyMap<string | null, string>;
 
 const LIST = readRoute({
   name: "listAudit",
@@ -43,9 +45,9 @@ const LIST = readRoute({
     const refusal = refuseOthersThanAuditors(context);
     if (refusal !== null) return refusal;
     const limit = Math.min(query.limit, ROWS_PER_READ);
-    const nameOf: NameOf = query.find === undefined ? () => "" : siteNames(context);
+    const names: Names = query.find === undefined ? new Map() : siteNames(context);
     const found: AuditRow[] = [];
-    for await (const rows of matchingRows(people.store, query, nameOf, limit)) if (found.push(...rows) >= limit) break;
+    for await (const rows of matchingRows(people.store, query, names, limit)) if (found.push(...rows) >= limit) break;
     const last = found[limit - 1]?.number ?? 1;
     return { entries: found.slice(0, limit), next: last > 1 ? last : null };
   },
@@ -58,7 +60,7 @@ export function addAuditDownload(app: Hono, { people }: Pick<ApiOptions, "people
   app.get("/api/ui/audit.csv", (context) => {
     const refusal = refuseOthersThanAuditors(context);
     if (refusal !== null) return refusal;
-    const [query, nameOf] = [parseQuery(context.req.query(), auditQuery), siteNames(context)];
+    const [query, names] = [parseQuery(context.req.query(), auditQuery), siteNames(context)];
     context.header("content-type", "text/csv; charset=utf-8");
     context.header("content-disposition", 'attachment; filename="audit.csv"');
     context.header("cache-control", "no-store");
@@ -71,8 +73,8 @@ export function addAuditDownload(app: Hono, { people }: Pick<ApiOptions, "people
       async (file) => {
         // Without the byte order mark, Excel does not read the file as UTF-8.
         await file.write(`\uFEFF${lines([CSV_HEADER])}`);
-        for await (const rows of matchingRows(people.store, query, nameOf, ROWS_PER_READ))
-          await file.write(lines(rows.map((row) => cellsOf(row, nameOf))));
+        for await (const rows of matchingRows(people.store, query, names, ROWS_PER_READ))
+          await file.write(lines(rows.map((row) => cellsOf(row, names))));
       },
       async (_, file) =>
         void (await file.write("This export is incomplete, because the hub could not read the rest.\r\n")),
@@ -81,37 +83,41 @@ export function addAuditDownload(app: Hono, { people }: Pick<ApiOptions, "people
 }
 
 /** Yields the newest rows first, and lets the hub work between two reads. */
-async function* matchingRows(store: PeopleOptions["store"], query: Query, nameOf: NameOf, firstRead: number) {
+async function* matchingRows(store: PeopleOptions["store"], query: Query, names: Names, firstRead: number) {
+  const matches = entryFilter(query, names);
   for (let [before, limit] = [query.before ?? Number.MAX_SAFE_INTEGER, firstRead]; ; limit = ROWS_PER_READ) {
     const rows = await store.audit({ before, limit });
-    yield rows.filter((row) => matches(row, query, nameOf));
+    yield rows.filter(matches);
     if (rows.length < limit) return;
     before = rows.at(-1)?.number ?? 0;
     await setImmediate();
   }
 }
 
-function matches(row: AuditRow, { since, until, who, find }: Query, nameOf: NameOf): boolean {
-  const contains = (text: string, wanted: string): boolean => text.toLowerCase().includes(wanted.trim().toLowerCase());
-  const { at, action, target, reason } = row;
-  return (
-    (since === undefined || at >= since) &&
-    (until === undefined || at < until) &&
-    (who === undefined || contains(row.who, who)) &&
-    (find === undefined || contains([action, target, nameOf(row), ...auditChanges(row), reason].join(" "), find))
-  );
+function entryFilter({ since, until, who, find = "" }: Query, names: Names): (row: AuditRow) => boolean {
+  const hasWords = rowFilter(find, [...names.values()]);
+  return (row) =>
+    (since === undefined || row.at >= since) &&
+    (until === undefined || row.at < until) &&
+    (who === undefined || row.who.toLowerCase().includes(who.trim().toLowerCase())) &&
+    (hasWords === null || hasWords(textOf(row, names)));
 }
 
-function cellsOf(row: AuditRow, nameOf: NameOf): string[] {
+/** Returns all that the page shows of an entry, apart from its time. */
+function textOf(row: AuditRow, names: Names): string {
+  const { who, action, target, reason } = row;
+  return [who, auditProof(row), action, target, names.get(target), ...auditChanges(row), reason].join(" ");
+}
+
+function cellsOf(row: AuditRow, names: Names): string[] {
   const { number, at, who, by, address, action, target, reason } = row;
-  const cells = [number, at, who, by, address, action, target, nameOf(row), auditChanges(row).join("; "), reason];
+  const cells = [number, at, who, by, address, action, target, names.get(target), auditChanges(row).join("; "), reason];
   return cells.map((cell) => String(cell ?? ""));
 }
 
-function siteNames(context: Context): NameOf {
+function siteNames(context: Context): Names {
   const { members } = seenBy(context).hub.read();
-  const names = new Map(members.map(({ id, description }) => [`site ${id}`, description?.displayName]));
-  return ({ target }) => names.get(target ?? "") ?? "";
+  return new Map(members.map(({ id, description }) => [`site ${id}`, description?.displayName ?? ""]));
 }
 
 function refuseOthersThanAuditors(context: Context): Response | null {

@@ -1,9 +1,10 @@
 import type { Context, Hono } from "hono";
 import { runsUnfinishedAt } from "../../views/fleet/planned-freezes.ts";
-import { eventPage } from "../../views/pages/event-page.ts";
+import { eventCounts, eventPage } from "../../views/pages/event-page.ts";
 import { FleetMoment } from "../../views/pages/fleet-moment.ts";
 import { fleetVerbPreview, rolloutPage } from "../../views/pages/run-page.ts";
 import { sitesCsv, siteTable } from "../../views/pages/site-table.ts";
+import { sitesByVerb } from "../../views/pages/site-verbs.ts";
 import { json } from "../api-route.ts";
 import { seenBy } from "../auth/auth.ts";
 import { problemResponse } from "../problem-response.ts";
@@ -19,7 +20,13 @@ export function addPageRoutes(app: Hono): void {
   app.get("/api/ui/events", async (context) =>
     json(context, await eventPage(seenBy(context).hub, context.req.query())),
   );
+  app.get("/api/ui/event-counts", async (context) =>
+    json(context, await eventCounts(seenBy(context).hub, context.req.query())),
+  );
   app.get("/api/ui/sites", (context) => json(context, siteTable(momentOf(context), context.req.query())));
+  app.get("/api/ui/site-verbs", (context) =>
+    json(context, sitesByVerb(seenBy(context).hub, context.req.query("ids")?.split(",") ?? [])),
+  );
   app.get("/api/ui/sites.csv", (context) => {
     const moment = momentOf(context);
     return context.body(sitesCsv(moment, context.req.query()), 200, {

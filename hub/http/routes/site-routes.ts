@@ -112,7 +112,7 @@ const DETAILS = readRoute({
   summary: "One site: what runs there, why not something else, and what ran before",
   query: z.strictObject({}),
   answer: detailsSchema,
-  handle: async ({ seen: { hub, connections }, parameters: { id } }) => {
+  handle: async ({ context, seen: { hub, connections }, parameters: { id } }) => {
     const events = await hub.events({ site: id, limit: MAX_EVENTS });
     const snapshot = hub.read();
     const member = snapshot.members.find((site) => site.id === id);
@@ -125,8 +125,10 @@ const DETAILS = readRoute({
       id,
       row.bundles.map(({ bundle }) => bundle),
     );
+    const caller = context.get("caller");
     const details = siteDetails(row, {
       preview,
+      grants: caller.kind === "person" ? caller.grants : undefined,
       member,
       events,
       versions: knownVersions(snapshot),

@@ -5,7 +5,7 @@ import type { ErrorCode } from "../../../shared/errors.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { cloneProblem } from "../../fleet/clones.ts";
 import { commitsOf, isSameVersion, versionKey } from "../../fleet/commits.ts";
-import type { Asked, Assigned, FleetMember, Site } from "../../fleet/site.ts";
+import type { Asked, Assigned, FleetMember, Site, SiteOrder } from "../../fleet/site.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
 import type { Run } from "../model/run.ts";
@@ -206,6 +206,14 @@ export function hasAcknowledged(site: Site, assigned: Assigned): boolean {
   if (isDownloading(site, assigned.digest)) return false;
   const acknowledged = site.report?.body.assignment;
   return acknowledged !== undefined && compareVersionOrder(acknowledged, assigned.introduced) >= 0;
+}
+
+/** Returns what a person has asked of this site alone, as long as the site has not taken it up. */
+export function queuedOrder({ site, assigned }: FleetMember, bundle: string): SiteOrder | undefined {
+  const order = ownValue(site.orders, bundle);
+  const sent = ownValue(assigned, bundle);
+  if (order === undefined || sent === undefined || hasAcknowledged(site, sent)) return undefined;
+  return compareVersionOrder(order.set, sent.introduced) === 0 ? order : undefined;
 }
 
 export function isFresh(site: Site, reportEveryMs: number, now: number): boolean {

@@ -98,10 +98,12 @@ function rollbackSentences(
   // The run also waits for the answer of a site that had already rolled back by itself.
   const done = behind.count > 0 ? "confirmed the rollback" : "rolled back";
   const versions = rolledBackTo.join(" or ");
+  // The cause of a revert in Git names the file's version, but sites may roll back to another one.
+  const destination = because.kind === "file" && versions !== "" ? ` to ${versions}` : "";
   const result =
     hasUnchangedSites && behind.count === 0
-      ? `${isOrAre(back)} on ${versions || "the previous version"}`
-      : `${back === 1 ? "has" : "have"} ${done}${versions && ` to ${versions}`}`;
+      ? `${isOrAre(back)} on ${versions || "an earlier version"}`
+      : `${back === 1 ? "has" : "have"} ${done}${destination}`;
   return [
     `${isUnderWay ? "Reverting" : "Reverted"} ${describeRevert(because, { version, partial })}`,
     ...pauseDetails(because),

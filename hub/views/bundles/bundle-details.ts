@@ -14,7 +14,8 @@ import { authoredCommitOf } from "./authored-commits.ts";
 import { bundleHistory } from "./bundle-history.ts";
 import { DELIVERY_WINDOW_MS, type Delivery, deliveryOf } from "./delivery.ts";
 import { knownVersions, versionOf, versionsAndRemovals } from "./known-versions.ts";
-import { fateView, hasVersionFailed, versionAccounts } from "./version-accounts.ts";
+import { revertTargets } from "./revert-targets.ts";
+import { fateView, versionAccounts } from "./version-accounts.ts";
 import type { VersionChanges } from "./version-log.ts";
 import { removedBundles } from "./version-traits.ts";
 
@@ -91,9 +92,10 @@ export function bundleDetails(bundle: string, snapshot: Snapshot, changes: Versi
       ...(crashRate && { crashRate }),
     };
   });
-  const history = bundleHistory(runs, members, changes, (digest) => hasVersionFailed(accounts.fatesOf(bundle, digest)));
+  const history = bundleHistory(runs, members, changes, (digest) => accounts.fatesOf(bundle, digest));
   const isPartial = accounts.isPartial(bundle) || undefined;
-  return { bundle, isPartial, versions, history, delivery: deliveryView(bundle, snapshot) };
+  const targets = snapshot.limited?.mayRevert(bundle) === false ? [] : revertTargets(versions);
+  return { bundle, isPartial, versions, history, revertTargets: targets, delivery: deliveryView(bundle, snapshot) };
 }
 
 /** Returns the bundle's DORA metrics for the last 30 days. */

@@ -4,17 +4,19 @@ import type { FleetMember } from "../../fleet/site.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
+import { type Fate, hasVersionFailed } from "./version-accounts.ts";
 import type { VersionChange, VersionChanges } from "./version-log.ts";
 
 /** A chart cannot show more points in time than this. */
 const MAX_TIMES = 200;
+const STOPS = ["reverted", "aborted"] as const;
 
 /** Counts the sites that ran each version of a bundle over time. `runs` must be oldest first. */
 export function bundleHistory(
   runs: readonly AnyRun[],
   members: readonly FleetMember[],
   changes: VersionChanges,
-  hasFailed: (digest: string) => boolean,
+  fatesOf: (digest: string) => readonly Fate[],
 ): BundleDetails["history"] {
   const byDigest = Map.groupBy(
     runs.filter((run) => !keepsVersions(run)),
@@ -24,7 +26,8 @@ export function bundleHistory(
     version: ofVersion[0]?.target.version ?? "",
     digest,
     sites: [] as number[],
-    ...(hasFailed(digest) && { hasFailed: true as const }),
+    ...(hasVersionFailed(fatesOf(digest)) && { hasFailed: true as const }),
+    stopped: STOPS.find((stop) => fatesOf(digest).some(({ state }) => state === stop)),
     ...(ofVersion[0]?.target.removes && { removes: true as const }),
   }));
   const [first] = runs;

@@ -9,6 +9,7 @@ import { allOf } from "../../rollout/model/reason.ts";
 import type { Standing } from "../../rollout/status/standing.ts";
 import type { Dependency } from "../dependencies/dependency.ts";
 import type { Snapshot } from "../snapshot.ts";
+import { rolloutsToRevert } from "./limited-commands.ts";
 
 /** Caches the limited copy of each member, so that the views cached for that copy stay valid. */
 export type LimitedMembers = WeakMap<FleetMember, { member: FleetMember | null }>;
@@ -57,6 +58,7 @@ export function limitSnapshot(
     limited: {
       archive: snapshot.archive.filter(archiveFilter(limits)),
       isPartial: (bundle) => !seesAllSites(bundle),
+      mayRevert: (bundle) => rolloutsToRevert(bundle, snapshot, grants).length > 0,
     },
     rollouts: snapshot.rollouts.filter(({ name }) => limits.isVisibleRollout(name)),
     standings: (snapshot.standings ?? [])

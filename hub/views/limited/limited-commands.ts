@@ -1,7 +1,8 @@
 import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
 import { isActionRequest } from "../../../shared/contract/messages/site-operation.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { covers, coversLabels, type Grant, grantsFor } from "../../../shared/grants/grant.ts";
+import { covers, coversLabels, type Grant, grantsFor, isLimited, permits } from "../../../shared/grants/grant.ts";
+import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import {
   type KnownCommand,
@@ -12,12 +13,12 @@ import {
   type SiteCommand,
   VERB_OF_OPERATION,
 } from "../../people/commands.ts";
-import { forbidden } from "../../people/limit-pause.ts";
+import { forbidden, whyNotDuringPause } from "../../people/limit-pause.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
-import { hasEnded, isFinal } from "../../rollout/model/run.ts";
+import { hasEnded, isFinal, type Run } from "../../rollout/model/run.ts";
 import { noRollout } from "../../rollout/requests/revert-bundle.ts";
-import { type HubPort, lastRuns, type Snapshot } from "../snapshot.ts";
+import { type HubPort, lastRuns, type SitePreview, type Snapshot } from "../snapshot.ts";
 
 /**
  * Throws `sender` if the command would change something that the person may not change. `hub` must
@@ -57,14 +58,9 @@ export function checkRunCommand(command: RunCommand, hub: HubPort, grants: reado
 export function limitRevert(question: RevertQuestion, hub: HubPort, seen: Snapshot, grants: readonly Grant[]) {
   const { bundle } = question;
   const [whole, allowing] = [hub.read(), grantsFor(grants, "revert")];
-  const members = new Map(whole.members.map((member) => [member.id, member]));
-  const ofBundle = (snapshot: Snapshot) =>
-    [...lastRuns(snapshot).values()].filter((run) => run.target.bundle === bundle);
-  const visible = ofBundle(seen).flatMap((run) => (hasEnded(run) ? [] : run.rollout));
+  const visible = presentRuns(bundle, seen).map(({ rollout }) => rollout);
   if (visible.length === 0) throw noRollout(bundle);
-  const rollouts = ofBundle(whole)
-    .filter((run) => visible.includes(run.rollout) && whyNotAllowed("revert", run, { grants, members }) === null)
-    .map(({ rollout }) => rollout);
+  const rollouts = rolloutsToRevert(bundle, whole, grants).filter((name) => visible.includes(name));
   if (rollouts.length === 0) throw forbidden(`revert needs a role for all sites of a rollout of ${bundle}`);
   const sites = new Set(
     whole.members.flatMap(({ id, labels }) => (allowing.some((grant) => covers(grant, { bundle, labels })) ? id : [])),
@@ -78,6 +74,18 @@ export function limitRevert(question: RevertQuestion, hub: HubPort, seen: Snapsh
     limits: { rollouts, sites, lacksSites: !coversAllSites(bundle, whole, allowing) },
     others: otherRollouts.length === 0 ? {} : { otherRollouts },
   };
+}
+
+/** Names the rollouts of the bundle that the person may revert. The snapshot must be unfiltered. */
+export function rolloutsToRevert(bundle: string, whole: Snapshot, grants: readonly Grant[]): string[] {
+  const members = new Map(whole.members.map((member) => [member.id, member]));
+  return presentRuns(bundle, whole)
+    .filter((run) => whyNotAllowed("revert", run, { grants, members }) === null)
+    .map(({ rollout }) => rollout);
+}
+
+function presentRuns(bundle: string, snapshot: Snapshot): Run[] {
+  return [...lastRuns(snapshot).values()].filter((run) => run.target.bundle === bundle && !hasEnded(run));
 }
 
 /** Asks about the sites that run the bundle or are to get it. The snapshot must be unfiltered. */
@@ -94,7 +102,11 @@ export function coversAllSites(bundle: string, { members, runs }: Snapshot, gran
  * Restricts the command to the bundles that the person may change. `snapshot` must already be
  * limited to what the person may see.
  */
-export function limitSiteCommand(command: SiteCommand, snapshot: Snapshot, grants: readonly Grant[]): SiteCommand {
+export function limitSiteCommand(
+  command: SiteCommand,
+  snapshot: Pick<Snapshot, "members">,
+  grants: readonly Grant[],
+): SiteCommand {
   const { site, verb } = command;
   const member = snapshot.members.find(({ id }) => id === site);
   if (member === undefined) throw new AppError("not-found", `there is no site ${site}`);
@@ -109,14 +121,43 @@ export function limitSiteCommand(command: SiteCommand, snapshot: Snapshot, grant
   throw forbidden(`revert needs a role for this bundle at ${site}`);
 }
 
+/** Tries each command as `limitSiteCommand` restricts it. `preview` asks the unfiltered hub. */
+export function limitSitePreview(
+  { site, bundles }: { site: string; bundles: readonly string[] },
+  whole: Snapshot,
+  grants: readonly Grant[],
+  preview: (bundles: readonly string[]) => SitePreview,
+): SitePreview {
+  const members = whole.members.filter(({ id }) => id === site);
+  const allowedBundles = (verb: SiteVerb | "revert", asked: readonly string[]): readonly string[] | null => {
+    if (grantsFor(grants, verb).every(isLimited) && whyNotDuringPause(verb, whole) !== null) return null;
+    try {
+      return (
+        limitSiteCommand({ site, verb, who: "", reason: "", bundles: asked }, { members }, grants).bundles ?? asked
+      );
+    } catch (error) {
+      if (error instanceof AppError) return null;
+      throw error;
+    }
+  };
+  const previews = new Map<string, SitePreview>();
+  const previewOf = (some: readonly string[]) => previews.getOrInsertComputed(some.join(), () => preview(some));
+  return {
+    verbs: SITE_VERBS.filter((verb) => {
+      const allowed = allowedBundles(verb, bundles);
+      return allowed !== null && previewOf(allowed).verbs.includes(verb);
+    }),
+    revertsTo: new Map([...previewOf(bundles).revertsTo].filter(([bundle]) => allowedBundles("revert", [bundle]))),
+  };
+}
+
 /**
  * Trouble without a bundle concerns the whole site, so it needs the role that may hold the site.
  */
 export function checkMarks({ marks }: KnownCommand, { members }: Snapshot, grants: readonly Grant[]): void {
   const labels = new Map(members.map((member) => [member.id, member.labels]));
-  const allowing = grantsFor(grants, "mark-known");
   for (const { site, cause, bundle = null } of marks) {
-    if (!allowing.some((grant) => covers(grant, { bundle, labels: labels.get(site) ?? null })))
+    if (!permits(grants, "mark-known", { bundle, labels: labels.get(site) ?? null }))
       throw forbidden(`a mark of the cause ${cause} needs a role for ${bundle ?? "all bundles"} at ${site}`);
   }
 }
@@ -127,9 +168,7 @@ export function limitLogCommand(command: LogCommand, snapshot: Snapshot, grants:
   const member = snapshot.members.find(({ id }) => id === site);
   const asked = query.bundles ?? member?.site.report?.body.items.map(({ bundle }) => bundle) ?? [];
   const labels = member?.labels ?? null;
-  const bundles = asked.filter((bundle) =>
-    grantsFor(grants, "logs").some((grant) => covers(grant, { bundle, labels })),
-  );
+  const bundles = asked.filter((bundle) => permits(grants, "logs", { bundle, labels }));
   if (bundles.length === 0) throw forbidden(`logs need a role for their bundle at ${site}`);
   return { ...command, query: { ...query, bundles } };
 }
@@ -144,11 +183,11 @@ export function limitOperationCommand(
   const member = snapshot.members.find(({ id }) => id === site);
   if (member === undefined) throw new AppError("not-found", `there is no site ${site}`);
   const { labels } = member;
-  const here = grantsFor(grants, VERB_OF_OPERATION[request.do]).filter((grant) => coversLabels(grant, labels));
-  if (here.some(({ bundles }) => bundles === undefined)) return command;
+  const verb = VERB_OF_OPERATION[request.do];
+  if (permits(grants, verb, { bundle: null, labels })) return command;
   const named = isActionRequest(request) ? [request.bundle] : request.bundles;
   const asked = named ?? member.site.report?.body.items.map(({ bundle }) => bundle) ?? [];
-  const bundles = asked.filter((bundle) => here.some((grant) => covers(grant, { bundle, labels })));
+  const bundles = asked.filter((bundle) => permits(grants, verb, { bundle, labels }));
   if (bundles.length === 0) throw forbidden(`${request.do} needs a role for the bundle at ${site}`);
   return isActionRequest(request) ? command : { ...command, request: { ...request, bundles } };
 }

@@ -18,6 +18,7 @@ import {
   limitOperationCommand,
   limitRevert,
   limitSiteCommand,
+  limitSitePreview,
 } from "./limited-commands.ts";
 
 const EVENTS_PER_READ = 1000;
@@ -74,7 +75,8 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
       if (seesAll && last?.run.target.bundle === bundle) return hub.previewFile(file);
       throw forbidden("the preview of a rollout file needs a role for its bundle at all sites");
     },
-    previewSite: (site, bundles) => hub.previewSite(site, bundles),
+    previewSite: (site, bundles, facts = new Map()) =>
+      limitSitePreview({ site, bundles }, hub.read(), grants, (some) => hub.previewSite(site, some, facts)),
     events: (query) => limitedEvents(hub, grants, query),
     eventsCompleteSince: async (site) =>
       site !== undefined && findMember(site) === null ? null : hub.eventsCompleteSince(site),

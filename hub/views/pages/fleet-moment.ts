@@ -1,8 +1,10 @@
 import type { StatusWithMap } from "../../../shared/contract/api/status.ts";
 import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import type { ReportItem } from "../../../shared/contract/messages/report.ts";
+import { type UsualVersions, usualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
 import { namesIn } from "../../../shared/texts/site-words.ts";
 import type { FleetMember } from "../../fleet/site.ts";
+import { bundleList } from "../bundles/bundle-details.ts";
 import type { SiteFindings } from "../findings/site-findings.ts";
 import { siteFindings } from "../findings/site-findings.ts";
 import { currentStatus } from "../fleet/status-view.ts";
@@ -27,6 +29,7 @@ export class FleetMoment {
   #context: SiteContext | undefined;
   #members: ReadonlyMap<string, FleetMember> | undefined;
   #sites: readonly FoundSite[] | undefined;
+  #usualVersions: UsualVersions | undefined;
 
   constructor(sources: Parameters<typeof currentStatus>[0]) {
     this.snapshot = sources.hub.read();
@@ -58,6 +61,11 @@ export class FleetMoment {
       return { id, name: this.nameOf(id), labels, member, bundles, ...siteFindings(member, this.context) };
     });
     return this.#sites;
+  }
+
+  get usualVersions(): UsualVersions {
+    this.#usualVersions ??= usualVersions(bundleList(this.snapshot));
+    return this.#usualVersions;
   }
 
   nameOf(id: string): string {

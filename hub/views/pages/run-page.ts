@@ -5,12 +5,14 @@ import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts"
 import { awaitsApproval } from "../../../shared/contract/documents/rollout.ts";
 import { detailOf, rowOf, siteRowOf } from "../../../shared/findings/causes.ts";
 import { worstFirst } from "../../../shared/findings/site-state.ts";
-import { isVerbAllowed } from "../../../shared/run-verbs.ts";
+import { isVerbAllowed, OPEN_PHASES } from "../../../shared/run-verbs.ts";
 import type { BehindGroup } from "../../../shared/texts/behind-groups.ts";
 import { behindGroups } from "../../../shared/texts/behind-groups.ts";
 import { resultText, UNAPPROVED_TEXT } from "../../../shared/texts/code-text.ts";
 import { runHeadline } from "../../../shared/texts/run-headline.ts";
 import { fleetVerbEffect, resumesLateSites } from "../../../shared/texts/verb-effect.ts";
+import { isSameVersion } from "../../fleet/commits.ts";
+import { itemOf } from "../../rollout/facts/evidence.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
 import type { Run } from "../../rollout/model/run.ts";
 import { versionAccounts } from "../bundles/version-accounts.ts";
@@ -60,11 +62,11 @@ export function rolloutPage(
   return {
     file,
     run: {
-      run: runDetails(run, withoutSites(view)),
+      run: runDetails(run, withoutSites(withoutIdleRevert(view, run, moment))),
       file,
       isNewest: run === runs.at(-1),
       headline: headlineOf(view, moment),
-      parts: view.waves.map((wave) => waveParts(wave, crashing)),
+      parts: view.waves.map((wave) => waveParts(wave, crashing, !OPEN_PHASES.includes(view.phase))),
       notDone: notDone(view, from, moment),
       leftOut: view.left.length,
       behind: sampleOf(behind),
@@ -80,6 +82,28 @@ function presentRun(runs: readonly Run[], snapshot: Snapshot): Run | undefined {
   const ofFile = runs.findLast((run) => !keepsVersions(run));
   const isReverted = ofFile !== undefined && versionAccounts(snapshot).fateOf(ofFile)?.state === "reverted";
   return isReverted && (ofFile.revert?.at ?? 0) >= last.startedAt ? ofFile : last;
+}
+
+/**
+ * The revert of a run takes back nothing that a later run has brought. So once a later run has
+ * replaced the values of this run at all sites, there is nothing left to undo here.
+ */
+function withoutIdleRevert(view: RunView, run: Run, { snapshot, members }: FleetMoment): RunView {
+  const bringsValues = run.keepsContent === true || keepsVersions(run);
+  if (!bringsValues || run.superseded === undefined || !view.verbs.includes("revert")) return view;
+  const isRepeated = snapshot.runs
+    .slice(snapshot.runs.findIndex((each) => each.run === run) + 1)
+    .some((later) => later.run.rollout === run.rollout && isSameVersion(later.run.target, run.target));
+  const isInUse = [...run.sites].some(([id]) => {
+    const site = members.get(id)?.site;
+    return site !== undefined && isSameVersion(itemOf(site, run.target.bundle), run.target);
+  });
+  if (isInUse && !isRepeated) return view;
+  return {
+    ...view,
+    verbs: view.verbs.filter((verb) => verb !== "revert"),
+    notNow: [...view.notNow, { verb: "revert", why: "a later run has replaced these values" }],
+  };
 }
 
 /** A run about which the hub alerts has no green tick, even if its sites are healthy. */

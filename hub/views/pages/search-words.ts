@@ -1,26 +1,41 @@
-/** The lists of sites and of events understand the words of a search in the same way. */
+/** The lists of sites, events and audit entries understand a search in the same way. */
+
+import { searchTerms } from "../../../shared/texts/search-terms.ts";
 
 export interface SearchWords {
   /** This is the part of the search that names sites, such as `kiel 2`, or null. */
   name: string | null;
-  /** These are the other words. A label selector with spaces, and each phrase, is one word. */
+  /** These are the other words. A text in quotes, a label selector and a phrase are one word. */
   words: string[];
 }
-
-const WORD = /(?:[^\s(]+\s+(?:in|notin)\s*\([^()]*\)|\S)+/g;
 
 /**
  * Every site has a version with a 2 in it, so "Kiel 2" must be taken as one name. `phrases` are
  * other terms of several words, such as `rolled back`.
  */
 export function searchWords(search: string, names: readonly string[], phrases: readonly string[]): SearchWords {
-  let words: string[] = search.match(WORD) ?? [];
+  let words = searchTerms(search);
   const lowerNames = names.map((name) => name.toLowerCase());
   const named = findPhrase(words, (phrase) => lowerNames.some((name) => containsWords(name, phrase)));
   if (named !== null) words = words.toSpliced(named.start, named.length);
   const known = findPhrase(words, (phrase) => phrases.includes(phrase));
   if (known !== null) words = words.toSpliced(known.start, known.length, known.phrase);
   return { name: named?.phrase ?? null, words };
+}
+
+/** Returns a test of whether the text of a row has all that is searched, or null for no search. */
+export function rowFilter(
+  search: string,
+  names: readonly string[],
+  phrases: readonly string[] = [],
+): ((text: string) => boolean) | null {
+  const { name, words } = searchWords(search, names, phrases);
+  const wanted = [name ?? [], words].flat().map((word) => word.toLowerCase());
+  if (wanted.length === 0) return null;
+  return (text) => {
+    const lower = text.toLowerCase();
+    return wanted.every((word) => containsWords(lower, word));
+  };
 }
 
 const MAX_PHRASE_WORDS = 8;

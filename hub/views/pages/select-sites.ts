@@ -12,7 +12,7 @@ import { versionOf } from "../bundles/known-versions.ts";
 import type { FleetMoment, FoundSite } from "./fleet-moment.ts";
 import { searchSites } from "./site-search.ts";
 
-/** These are the parameters of the page `/sites`. A value that means nothing is ignored. */
+/** These are the parameters of the page `/sites`. `is` is a state, or a group such as `failed`. */
 export type SiteSelection = Partial<
   Record<"find" | "is" | "cause" | "bundle" | "offline" | "area" | "sort" | "from", string>
 >;
@@ -35,9 +35,9 @@ export function selectSites(
   const matching = searchSites(moment, query.find ?? "").filter(
     (site) => matchesFilter(site, filter, moment.snapshot.now) && (area === null || isInside(positionOf(site), area)),
   );
-  const inState = (state: SiteState): readonly FoundSite[] =>
+  const inState = (state: string): readonly FoundSite[] =>
     matching.filter((site) => matchesFilter(site, { states: [state] }, moment.snapshot.now));
-  const chosen = SITE_STATES.find((state) => state === query.is);
+  const chosen = query.is || undefined;
   const counts = LISTED_STATES.map((state) => ({ state, count: inState(state).length }));
   return {
     states: counts.filter(({ state, count }) => count > 0 || state === chosen),

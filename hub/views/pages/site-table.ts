@@ -1,22 +1,19 @@
-import type { FindingView } from "../../../shared/contract/api/finding.ts";
 import type { BundleView, SiteView } from "../../../shared/contract/api/fleet.ts";
 import type { SiteTable, SiteTableRow } from "../../../shared/contract/api/pages.ts";
 import { SITES_PER_PAGE } from "../../../shared/contract/api/pages.ts";
 import { needsPerson } from "../../../shared/findings/cause.ts";
 import { detailOf, siteRowOf } from "../../../shared/findings/causes.ts";
-import { STATE_LABELS, shownSeverity, worstFirst } from "../../../shared/findings/site-state.ts";
-import { failuresOfBrokenSite, ownFindings } from "../../../shared/findings/status/entries.ts";
-import { MAX_LISTED_BUNDLES, unusualBundles, usualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
+import { STATE_LABELS, shownSeverity } from "../../../shared/findings/site-state.ts";
+import { MAX_LISTED_BUNDLES, unusualBundles } from "../../../shared/findings/status/unusual-bundles.ts";
 import { formatCsv } from "../../../shared/format-csv.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { hasWantedFailed, versionName } from "../../../shared/texts/labels.ts";
-import { lastOpenedWave, type Run } from "../../rollout/model/run.ts";
-import { bundleList } from "../bundles/bundle-details.ts";
 import { hasRemoved } from "../bundles/version-traits.ts";
 import { siteView } from "../sites/site-view.ts";
 import type { FleetMoment, FoundSite } from "./fleet-moment.ts";
 import type { SiteSelection } from "./select-sites.ts";
 import { pageOf, selectSites } from "./select-sites.ts";
+import { explanations, whyText } from "./site-why.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -24,7 +21,6 @@ const DAY_MS = 86_400_000;
 export function siteTable(moment: FleetMoment, query: SiteSelection): SiteTable {
   const { sites, states } = selectSites(moment, query);
   const { rows, ...page } = pageOf(sites, query.from, SITES_PER_PAGE);
-  const usual = usualVersions(bundleList(moment.snapshot));
   const bundles = bundleNames(moment.sites, moment);
   return {
     ...page,
@@ -32,16 +28,17 @@ export function siteTable(moment: FleetMoment, query: SiteSelection): SiteTable 
     states,
     causes: [...new Set(moment.sites.flatMap(({ findings }) => findings.map(({ cause }) => cause)))].toSorted(),
     bundles,
-    rows: rows.map(({ id, name, state, member }) => {
+    rows: rows.map((site) => {
+      const { id, name, state, member } = site;
       const view = siteView(member, moment.context);
-      const unusual = unusualBundles(view, usual);
+      const unusual = unusualBundles(view, moment.usualVersions);
       return {
         id,
         name,
         state,
         offlineSince: view.offlineSince ?? null,
         versions: (bundles.length > MAX_LISTED_BUNDLES ? unusual : view.bundles).map((each) => versionCell(each, view)),
-        why: troubleText(view, query) ?? whyUnusual(unusual, moment),
+        why: whyText(site, moment, query),
         isKnown: isAllKnown(view),
       };
     }),
@@ -91,11 +88,6 @@ function bundleNames(sites: readonly FoundSite[], { context }: FleetMoment): str
   return [...names].toSorted();
 }
 
-/** Returns the findings with the worst first. A column of its own says that a site is offline. */
-function explanations(findings: SiteView["findings"]): FindingView[] {
-  return worstFirst(findings).filter(({ cause }) => cause !== "offline");
-}
-
 function versionCell(view: BundleView, { findings }: SiteView): SiteTableRow["versions"][number] {
   const { bundle, digest, wanted } = view;
   // An arrow to a version that the site has given up would look like an update in progress.
@@ -107,34 +99,4 @@ function versionCell(view: BundleView, { findings }: SiteView): SiteTableRow["ve
 function isAllKnown({ findings }: SiteView): boolean {
   const unmarked = findings.filter((each) => !each.known && needsPerson({ severity: shownSeverity(each) }));
   return unmarked.length === 0 && findings.some(({ known }) => known);
-}
-
-function troubleText(site: SiteView, { cause, bundle }: SiteSelection): string | undefined {
-  const broken = failuresOfBrokenSite(site);
-  // A list that is filtered by a cause explains that cause.
-  const chosen = explanations(site.findings).find(
-    (each) => cause?.split(",").includes(each.cause) && (bundle ?? each.bundle) === each.bundle,
-  );
-  if (broken.length > 0 && chosen === undefined)
-    return `${broken.length} of its ${site.bundles.length} bundles are not healthy`;
-  const findings = worstFirst(ownFindings(site));
-  const finding = chosen ?? findings[0];
-  return finding && `${detailOf(finding, null)}${findings.length > 1 ? ` (and ${findings.length - 1} more)` : ""}`;
-}
-
-/** Names the rollouts from which the site has the versions that it runs. */
-function whyUnusual(bundles: readonly BundleView[], { context }: FleetMoment): string {
-  return bundles
-    .filter(({ digest, wanted }) => digest === wanted?.digest)
-    .flatMap(
-      ({ wanted }) =>
-        context.runs.find(({ run }) => run.id === wanted?.run && run.target.digest.startsWith(wanted.digest)) ?? [],
-    )
-    .map(({ run }) => `${hasLaterSites(run) ? "was updated early by" : "follows"} ${run.rollout}`)
-    .join(", ");
-}
-
-/** Sites that are held or offline in an open wave are late, which makes no other site early. */
-function hasLaterSites(run: Run): boolean {
-  return run.plan.waves.slice(lastOpenedWave(run) + 1).some(({ sites }) => sites.length > 0);
 }

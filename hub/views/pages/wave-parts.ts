@@ -4,6 +4,7 @@ import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts"
 import { STATE_LABELS } from "../../../shared/findings/site-state.ts";
 import type { StatusSite } from "../../../shared/findings/status/entries.ts";
 import type { Tone } from "../../../shared/texts/labels.ts";
+import { waveSize } from "../../../shared/texts/verb-effect.ts";
 
 const UPDATING: readonly SiteOutcome[] = ["notified", "applying", "verifying"];
 
@@ -27,7 +28,9 @@ export function crashingSites({ bundle, digest }: RunView, sites: readonly Statu
   return new Set(crashing.map(({ id }) => id));
 }
 
-export function waveParts({ sites, counts, haveVersion = 0 }: WaveView, crashing: ReadonlySet<string>): WavePart[] {
+/** If the run `isOver`, its pending sites never get their turn, and so need their own part. */
+export function waveParts(wave: WaveView, crashing: ReadonlySet<string>, isOver = false): WavePart[] {
+  const { sites, counts, haveVersion = 0 } = wave;
   const noted = (wanted: string, outcomes = UPDATING): number =>
     sites.filter(({ note, outcome }) => note === wanted && outcomes.includes(outcome)).length;
   const crashes = sites.filter(({ site, outcome }) => outcome === "succeeded" && crashing.has(site)).length;
@@ -47,6 +50,8 @@ export function waveParts({ sites, counts, haveVersion = 0 }: WaveView, crashing
   });
   parts.push({ tone: "unknown", text: "updated, with older values", count: haveVersion });
   const shown = parts.filter(({ count }) => count > 0);
+  const rest = shown.reduce((left, { count }) => left - count, waveSize(wave));
+  if (isOver && shown.length > 0 && rest > 0) shown.push({ tone: "none", text: "not updated", count: rest });
   return Array.from(Map.groupBy(shown, ({ text }) => text).values(), (same) => ({
     ...(same[0] as WavePart),
     count: same.reduce((sum, { count }) => sum + count, 0),

@@ -214,9 +214,8 @@ function detailsOf({ target, purpose, revert, sites }: Run, health: HealthCounts
         ([site, { outcome }]) =>
           outcome === "succeeded" && ["unhealthy", "offline"].includes(fleet.healthOf(site) ?? ""),
       ));
-  // The cause of such a revert names the file's version, but sites may roll back to another one.
   const versions = new Set<string>();
-  for (const [, { outcome, rollbackTo }] of revert?.because.kind === "file" ? sites : []) {
+  for (const [, { outcome, rollbackTo }] of revert === undefined ? [] : sites) {
     if (outcome === "reverted" && rollbackTo != null) versions.add(rollbackTo.version);
   }
   const version = purpose.kind === "records" ? "the new site records" : targetName(target);

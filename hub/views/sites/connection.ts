@@ -1,7 +1,7 @@
 import type { Connection } from "../../../shared/contract/api/fleet.ts";
 import type { SiteOutcome } from "../../../shared/contract/documents/rollout.ts";
 import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
-import type { FleetMember } from "../../fleet/site.ts";
+import type { FleetMember, Site } from "../../fleet/site.ts";
 import type { Run } from "../../rollout/model/run.ts";
 
 interface ConnectionFacts {
@@ -52,4 +52,9 @@ export function connectionOf(
     return progress?.outcome === "offline" && heardAt <= progress.since;
   });
   return connected?.has(id) === false || isOfflineInRun || now - heardAt > validMs ? "offline" : presence;
+}
+
+/** The hub asks no site that people see as offline or retired, whatever its stored presence is. */
+export function siteAsShown({ site, retired }: FleetMember, connection: Connection): Site {
+  return retired || connection === "offline" ? { ...site, presence: "offline" } : site;
 }

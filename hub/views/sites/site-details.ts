@@ -1,18 +1,21 @@
 import type { SiteDetails, SiteRow } from "../../../shared/contract/api/site.ts";
+import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
-import { durationMs, formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
-import { actionRefusal } from "../../../shared/contract/messages/action-refusal.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { forbiddenRepairs, type Repair } from "../../../shared/contract/messages/repair-refusal.ts";
+import type { Grant } from "../../../shared/grants/grant.ts";
 import { SITE_VERBS } from "../../../shared/run-verbs.ts";
-import { isMoving } from "../../../shared/texts/site-health.ts";
 import { isPermitted, USER_ROLES } from "../../../shared/user-roles.ts";
 import { commitsOf } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
+import { queuedOrder } from "../../rollout/facts/evidence.ts";
 import type { ConnectionChange, StoredEvent } from "../../store/store.ts";
 import { digestsWith, forbidsLogs } from "../bundles/version-traits.ts";
 import type { RunSnapshot, SitePreview, Snapshot } from "../snapshot.ts";
 import { connectionSpans } from "./connection-spans.ts";
 import { siteChanges } from "./site-changes.ts";
 import { lastFailure, pastVersions } from "./site-history.ts";
+import { operationRefusal, possibleOperations } from "./site-operations.ts";
 
 interface SiteFacts {
   member: FleetMember;
@@ -26,6 +29,8 @@ interface SiteFacts {
   /** Holds the most recent changes of the site's connection, oldest first. */
   changes: readonly ConnectionChange[];
   preview: SitePreview;
+  /** These are the roles of the person who asks, if the hub knows the person. */
+  grants?: readonly Grant[] | undefined;
   now: number;
 }
 
@@ -43,8 +48,8 @@ export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
       ...bundle,
       lastFailure: lastFailure(events, bundle.bundle, known, member),
       ...withoutLogs(bundle, facts),
-      ...withoutRepairs(bundle, facts),
-      ...actionsOf(bundle, facts),
+      ...operationsOf(bundle, row, facts),
+      queued: queuedView(member, bundle.bundle),
       ...(bundle.state === "committed" &&
         commitsOf(member.site, bundle.bundle).length === 1 && { isFirstVersion: true }),
       revertsTo: facts.preview.revertsTo.get(bundle.bundle),
@@ -74,40 +79,34 @@ function withoutLogs({ bundle, digest, failed }: SiteRow["bundles"][number], { b
   return digests.length === 0 ? {} : { withoutLogs: digests };
 }
 
-function withoutRepairs({ bundle, digest }: SiteRow["bundles"][number], { bundles, member }: SiteFacts) {
-  const versions = [...(bundles.get(bundle)?.values() ?? [])];
-  const version = versions.find((each) => each.kind === "accepted" && shortenDigest(each.digest) === digest);
-  if (version?.kind !== "accepted" || version.repair === undefined) return {};
-  const allowed = version.repair !== null && matchesLabels(version.repair.sites, member.labels) ? version.repair : null;
-  const forbidden: ("restart" | "suspend")[] = [];
-  if (allowed?.restart !== true) forbidden.push("restart");
-  if (durationMs(allowed?.suspendAtMost ?? "0") === 0) forbidden.push("suspend");
-  return forbidden.length === 0 ? {} : { withoutRepairs: forbidden };
-}
-
-function actionsOf(running: SiteRow["bundles"][number], { bundles, member }: SiteFacts) {
-  const { bundle, digest } = running;
-  const actions = [...(bundles.get(bundle)?.values() ?? [])]
-    .flatMap((version) =>
-      version.kind === "accepted" && shortenDigest(version.digest) === digest
-        ? Object.entries(version.actions ?? {})
-        : [],
-    )
+function operationsOf(running: SiteRow["bundles"][number], { connection }: SiteRow, facts: SiteFacts) {
+  const { bundles, member, grants } = facts;
+  const version = [...(bundles.get(running.bundle)?.values() ?? [])]
+    .filter((each) => each.kind === "accepted")
+    .find(({ digest }) => shortenDigest(digest) === running.digest);
+  const forbidden = forbiddenAt(member, version?.repair);
+  const bundle = { member, connection, running, forbidden };
+  const actions = Object.entries(version?.actions ?? {})
     .filter(([, { sites }]) => matchesLabels(sites, member.labels))
     .map(([name, { description, timeout, parameters = {} }]) => ({ name, description, timeout, parameters }));
-  if (actions.length === 0) return {};
-  const refusal = whyNoAction(running, member);
-  return refusal === null ? { actions } : { actions, actionsRefused: refusal };
+  const actionsRefused = actions.length === 0 ? null : operationRefusal("run", bundle);
+  return {
+    operations: possibleOperations(bundle, grants),
+    ...(forbidden.length > 0 && { withoutRepairs: forbidden }),
+    ...(actions.length > 0 && { actions }),
+    ...(actionsRefused !== null && { actionsRefused }),
+  };
 }
 
-function whyNoAction({ bundle, version, digest, state }: SiteRow["bundles"][number], { site }: FleetMember) {
-  if (site.presence === "offline") return "the site is offline, and the hub does not queue actions";
-  return actionRefusal({
-    bundle,
-    version: version ?? "",
-    isMoving: isMoving({ state }),
-    isCommitted: commitsOf(site, bundle).at(-1)?.digest === digest,
-  });
+/** `repair` is undefined if the hub does not know the version. The site then decides alone. */
+function forbiddenAt({ labels }: FleetMember, repair: BundleManifest["repair"] | null): Repair[] {
+  if (repair === undefined) return [];
+  return forbiddenRepairs(repair !== null && matchesLabels(repair.sites, labels) ? repair : undefined);
+}
+
+function queuedView(member: FleetMember, bundle: string): SiteDetails["bundles"][number]["queued"] {
+  const order = queuedOrder(member, bundle);
+  return order && { verb: order.verb, who: order.who, reason: order.reason };
 }
 
 function preparedDiff(

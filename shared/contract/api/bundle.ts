@@ -127,10 +127,14 @@ export const bundleDetails = z.object({
         sites: z.array(count),
         /** Is set if the version's run has failed, or if it was reverted or aborted. */
         hasFailed: z.optional(z.literal(true)),
+        /** Is set if a rollout has reverted or aborted the version. */
+        stopped: z.optional(openEnum(["reverted", "aborted"])),
         removes,
       }),
     ),
   }),
+  /** Lists up to 20 versions to which the caller can revert the bundle, the newest first. */
+  revertTargets: z.optional(z.array(version)),
   /** These are the four DORA metrics for the last `days` days. */
   delivery: z.object({
     days: count,

@@ -3,6 +3,7 @@
  * can change with any release. Apart from the map, no answer grows with the number of sites.
  */
 
+import type { SiteVerb } from "../../run-verbs.ts";
 import type { EventKind } from "../messages/event.ts";
 import type { BundleList } from "./bundle.ts";
 import type { CrashesView } from "./crashes.ts";
@@ -46,6 +47,9 @@ export interface SiteTable {
 }
 
 export const SITES_PER_PAGE = 50;
+
+/** Has for each verb those of the selected sites at which the hub would accept it. */
+export type SitesByVerb = Partial<Record<SiteVerb, string[]>>;
 
 export interface SiteTableRow {
   id: string;
@@ -104,10 +108,15 @@ export interface EventPage {
   events: EventView[];
   /** This is `before` for the next page. */
   next: number | null;
+  /** Is set if the hub has stopped searching at this time, although the page is not full. */
+  searchedSince?: string;
+}
+
+export interface EventCounts {
   /** Counts the events of the period that match all of the filter but its kind. */
   counts: Partial<Record<EventKind, number>>;
-  /** Is set if the hub has stopped searching and counting at this time. */
-  countedSince?: string | undefined;
+  /** Is set if the hub has stopped counting at this time. */
+  countedSince?: string;
   completeSince?: string;
 }
 

@@ -108,6 +108,10 @@ const actionView = z.object({
   ),
 });
 
+/** People send these requests to `POST /api/v1/sites/{id}/...`, and the site answers at once. */
+export const SITE_OPERATIONS = ["logs", "restart", "suspend", "resume", "run", "result"] as const;
+export type SiteOperation = (typeof SITE_OPERATIONS)[number];
+
 /** The hub answers `GET /api/v1/sites/{id}` with these details. */
 export const siteDetails = z.extend(siteView, {
   /** This is the current time on the hub's clock. */
@@ -134,6 +138,12 @@ export const siteDetails = z.extend(siteView, {
       withoutLogs: z.optional(z.array(shortDigest)),
       /** Lists the repairs that the running version does not allow at this site. */
       withoutRepairs: z.optional(z.array(openEnum(["restart", "suspend"]))),
+      /** Lists what the caller can ask the site to do with this bundle now. */
+      operations: z.optional(z.array(openEnum(SITE_OPERATIONS))),
+      /** Is set while a person's command for this site waits for the site to take it up. */
+      queued: z.optional(
+        z.object({ verb: openEnum(["retry", "redeploy", "revert"]), who: z.string(), reason: z.string() }),
+      ),
       /** Is set if the site has committed no other version, and so cannot roll back. */
       isFirstVersion: z.optional(z.literal(true)),
       /**
@@ -165,7 +175,7 @@ export const siteDetails = z.extend(siteView, {
   connections: z.array(
     z.object({ state: openEnum(["online", "offline"]), from: timestamp, until: z.nullable(timestamp) }),
   ),
-  /** Lists the verbs that the hub would accept now. */
+  /** Lists the verbs that the hub would accept now, within the limits of the caller's role. */
   verbs: z.array(openEnum(SITE_VERBS)),
   /** Lists the verbs for the site, with the roles that may use each verb. */
   actions: z.array(

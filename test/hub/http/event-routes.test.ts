@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { eventPage } from "../../../hub/views/pages/event-page.ts";
+import { eventCounts, eventPage } from "../../../hub/views/pages/event-page.ts";
 import { eventList } from "../../../shared/contract/api/fleet.ts";
 import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
-import { NOW } from "../views/sample.ts";
+import { NOW, siteOf } from "../views/sample.ts";
 import { ScriptedHub } from "./hub.ts";
 import { serveApi } from "./serve.ts";
 
@@ -60,7 +60,38 @@ it("counts and finds the events of the whole period that the page names", async 
   for (const row of [2, 1500, 3000]) Object.assign(hub.stored[row - 1]?.event ?? {}, { kind: "reverted" });
   const since = formatTimestamp(NOW - 7 * 1440 * MINUTE);
   for (const filter of [{ kind: "reverted" }, { find: "rolled back" }]) {
-    const { events, counts, countedSince } = await eventPage(hub, { since, ...filter });
+    const { events } = await eventPage(hub, { since, ...filter });
+    const { counts, countedSince } = await eventCounts(hub, { since, ...filter });
     expect([events.map(({ row }) => row), counts.reverted, countedSince]).toEqual([[3000, 1500, 2], 3, undefined]);
   }
+});
+
+it("counts all events without a filter too, and lists each of them once", async () => {
+  const hub = hubWith(2500);
+  expect(await eventCounts(hub, {})).toEqual({ counts: { run: 2500 } });
+  const first = await eventPage(hub, {});
+  const second = await eventPage(hub, { before: String(first.next) });
+  expect([...first.events, ...second.events].map(({ row }) => row)).toEqual(
+    Array.from({ length: 200 }, (_, index) => 2500 - index),
+  );
+  expect((await eventPage(hub, { before: "101" })).next).toBeNull();
+});
+
+it.each([
+  [{ find: "Kiel 1" }, [4, 2, 1]],
+  [{ find: "s-12" }, [3]],
+  [{ site: "s-1" }, [4, 2, 1]],
+  [{ site: "s-12" }, [3]],
+  [{ find: 'kiel "hold by ada"' }, [3, 1]],
+  [{ find: "new instructions" }, [4]],
+])("finds by %o the events whose rows show that", async (filter, rows) => {
+  const hub = hubWith(5);
+  hub.show({
+    members: [1, 12].map((each) => ({ ...siteOf(`s-${each}`), description: { displayName: `Kiel ${each}` } })),
+  });
+  Object.assign(hub.stored[0]?.event ?? {}, { words: "s-1: hold by ada: stocktaking" });
+  Object.assign(hub.stored[2]?.event ?? {}, { words: "s-12: hold by ada: stocktaking" });
+  Object.assign(hub.stored[3]?.event ?? {}, { kind: "assigned", words: "1.7" });
+  expect((await eventPage(hub, filter)).events.map(({ row }) => row)).toEqual(rows);
+  expect(Object.values((await eventCounts(hub, filter)).counts).reduce((sum, count) => sum + count)).toBe(rows.length);
 });

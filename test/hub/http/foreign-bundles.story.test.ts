@@ -19,6 +19,8 @@ const UI_PATHS = [
   "/api/ui/sites?find=merger",
   "/api/ui/sites.csv",
   "/api/ui/events",
+  "/api/ui/event-counts",
+  "/api/ui/site-verbs?ids=s-1,s-2",
   "/api/ui/names?ids=s-1,s-2",
   "/api/ui/fleet-verbs",
   "/api/ui/unfinished",

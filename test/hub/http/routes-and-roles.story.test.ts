@@ -121,7 +121,9 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   "GET /api/ui/fleet-verbs": { answers: 200 },
   "GET /api/ui/unfinished": { answers: 200 },
   "GET /api/ui/events": { answers: 200 },
+  "GET /api/ui/event-counts": { answers: 200 },
   "GET /api/ui/sites": { answers: 200 },
+  "GET /api/ui/site-verbs": { answers: 200 },
   "GET /api/ui/sites.csv": { answers: 200 },
   "GET /api/ui/rollouts/:name/runs/:run": {
     path: "/api/ui/rollouts/pos/runs/pos-2",

@@ -227,7 +227,7 @@ it.each<[string, RunOutlook | Reason, RegExp, Partial<Details>?]>([
   [
     "sites that never had the version have not rolled back",
     reverted(),
-    /2 of 2 sites are on the previous version\.$/,
+    /2 of 2 sites are on an earlier version\.$/,
     { hasUnchangedSites: true },
   ],
   [

@@ -36,7 +36,7 @@ function hubWithEvents() {
     rowsRead: () => rowsRead,
     /** Each line has the minute, and the sites on 1.1.0 and on 1.2.0. */
     chart: async (visible = members) => {
-      const { times, versions } = bundleHistory(RUNS, visible, await log.changesOf("pos"), () => false);
+      const { times, versions } = bundleHistory(RUNS, visible, await log.changesOf("pos"), () => []);
       return times.map((time, index) => [
         (Date.parse(time) - START) / 60_000,
         ...versions.map(({ sites }) => sites[index]),

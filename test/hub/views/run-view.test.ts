@@ -43,7 +43,7 @@ test.each([
 });
 
 test.each([
-  [{}, "1 of 1 sites is on the previous version."],
+  [{}, "1 of 1 sites is on an earlier version."],
   [{ failed: { digest: shortenDigest(runOf({}).target.digest), code: "unhealthy" } }, "1 of 1 sites has rolled back."],
 ] as const)("after a revert, a site has rolled back only if it had applied the version: %o", (item, words) => {
   const because = byPerson("ada", "wrong prices");

@@ -5,6 +5,10 @@ test.each([
   ["Kiel 2 offline", "kiel 2", ["offline"]],
   ["rolled back Kiel 23", "kiel 23", ["rolled back"]],
   ["Kiel", null, ["Kiel"]],
+  ['"no space left" disk', null, ["no space left", "disk"]],
+  ["„no space“ “left”", null, ["no space", "left"]],
+  ['"no spa', null, ["no spa"]],
+  ['""', null, []],
   ["ring=lab,region in (north, south) disk", null, ["ring=lab,region in (north, south)", "disk"]],
 ])("the search %s", (search, name, words) => {
   expect(searchWords(search, ["Kiel 2", "Kiel 3", "Kiel 23"], ["rolled back"])).toEqual({ name, words });

@@ -59,6 +59,7 @@ test("a revert marks each version that it passes, also in the runs of these vers
   expect(accounts(lab.hub)).toEqual(expected);
   const chart = bundleDetails("pos", lab.hub.read(), new Map())?.history.versions;
   expect(chart?.map(({ hasFailed }) => hasFailed)).toEqual([undefined, true, true]);
+  expect(chart?.map(({ stopped }) => stopped)).toEqual([undefined, "reverted", "reverted"]);
   expect(bundleDetails("pos", lab.hub.read(), new Map())?.delivery.changeFailureRatio).toBe(2 / 3);
   expect(lab.view("pos-2")).toMatchObject({
     wasReverted: true,

@@ -25,6 +25,9 @@ test.each([
   ["Paused by ada: freeze until 2027-01-04T05:00:00Z: holidays", "Paused by ada: freeze until 4 Jan 06:00: holidays"],
   ["the window opens at 2026-12-31T01:00:00Z", "the window opens tomorrow at 02:00"],
   ["pos has crashed 4 times since 2026-12-30 20:52 UTC, mostly", "pos has crashed 4 times since 21:52, mostly"],
+  ["a freeze from 2027-01-02T05:00:00Z until 2027-01-04T05:00:00Z", "a freeze from 2 Jan 06:00 until 4 Jan 06:00"],
+  ["the clock of the hub shows 2026-12-30T21:30:07Z", "the clock of the hub shows 22:30"],
+  ["no freeze includes 2027-01-02T05:00:00Z", "no freeze includes 2 Jan 06:00"],
   ["x509: current time 2026-12-30T21:30:07Z is after", "x509: current time 2026-12-30T21:30:07Z is after"],
   ["`skerry fleet pause --until 2027-01-04T05:00:00Z`", "`skerry fleet pause --until 2027-01-04T05:00:00Z`"],
 ])("a reader in Berlin sees the sentence %s", (sentence, local) => {

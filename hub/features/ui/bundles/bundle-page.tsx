@@ -13,8 +13,7 @@ import { Commit } from "../parts/commit.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { ListTable } from "../parts/list-table.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
-import { colourOf } from "../parts/plot-colour.ts";
-import { isRevertTarget } from "../parts/revert-form.tsx";
+import { versionColours } from "../parts/plot-colour.ts";
 import { Section } from "../parts/section.tsx";
 import { Stages } from "../parts/stages.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
@@ -99,12 +98,8 @@ export function BundlePage({ name, crashes, isAtBrokenSite }: { name: string } &
   );
 }
 
-function RevertButton({ bundle, versions }: BundleDetails) {
-  const newest = versions.findIndex(({ rollouts = [] }) =>
-    rollouts.some(({ state }) => state !== "reverted" && state !== "waiting"),
-  );
-  const hasWayBack = versions.slice(newest + 1).some(isRevertTarget);
-  if (!hasWayBack || !mayUse("revert")) return null;
+function RevertButton({ bundle, revertTargets = [] }: BundleDetails) {
+  if (revertTargets.length === 0 || !mayUse("revert")) return null;
   return (
     <button type="button" class="verb small" onClick={() => openRevert({ bundle })}>
       Revert to an earlier version
@@ -151,7 +146,7 @@ function Version({ details, version: entry }: { details: BundleDetails; version:
   return (
     <tr>
       <th scope="row">
-        <span class={`plot-key plot-${colourOf(details, digest)}`}>
+        <span class={`plot-key plot-${versionColours(details).get(digest ?? "") ?? "unknown"}`}>
           <i aria-hidden="true" />
           {removes ? "removal" : name}
         </span>

@@ -1,31 +1,22 @@
 import type { AuditList } from "../../../../shared/contract/api/people.ts";
-import { auditChanges } from "../../../../shared/texts/audit-text.ts";
+import { auditChanges, auditProof } from "../../../../shared/texts/audit-text.ts";
 import { formatLogTime } from "../../../../shared/texts/time-text.ts";
 import { AsOf } from "../parts/as-of.tsx";
 import { dayBounds } from "../parts/clock.tsx";
 import { FilterField } from "../parts/filters.tsx";
-import { ListTable } from "../parts/list-table.tsx";
+import { ListTable, pageHref } from "../parts/list-table.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { SiteLink } from "../parts/site-link.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
 import { useStillRows } from "../parts/still-list.tsx";
 import { useHub, useSettled } from "../state/hub-answer.ts";
-import { hrefWith, queryValue } from "../state/router.ts";
+import { queryValue } from "../state/router.ts";
 import { siteName } from "../state/site-names.ts";
 
 type Entry = AuditList["entries"][number];
 
 const PAGE_ROWS = 50;
 const MAX_OPEN_CHANGES = 5;
-const PROOF: Readonly<Record<Entry["by"], string>> = {
-  token: "own token",
-  session: "signed in",
-  login: "signed in with skerry login",
-  "shared-token": "name not proved: the hub's token",
-  command: "at the machine of the hub",
-  commit: "author of a commit",
-  none: "not signed in",
-};
 
 /** Shows who changed what, from where and why, with the newest entry first. */
 export function AuditPage() {
@@ -69,8 +60,8 @@ export function AuditPage() {
       )}
       {update}
       <p class="pager">
-        {before !== null && <a href={hrefWith({ before: null })}>Newest</a>}
-        {data?.next != null && <a href={hrefWith({ before: String(entries.at(-1)?.number) })}>Older</a>}
+        {before !== null && <a href={pageHref({ before: null })}>Newest</a>}
+        {data?.next != null && <a href={pageHref({ before: String(entries.at(-1)?.number) })}>Older</a>}
       </p>
     </>
   );
@@ -87,8 +78,7 @@ function filterQuery(): string {
 }
 
 function Row({ entry }: { entry: Entry }) {
-  const { who, by, address, claimedAddress, at, action, target, reason } = entry;
-  const from = [address, claimedAddress === null ? null : `for ${claimedAddress}`].filter((part) => part !== null);
+  const { who, at, action, target, reason } = entry;
   const [, site] = /^site (.+)$/.exec(target ?? "") ?? [];
   const changes = auditChanges(entry).filter((line) => line.replace(": ", " ") !== target);
   const list = (
@@ -102,10 +92,7 @@ function Row({ entry }: { entry: Entry }) {
     <tr>
       <th scope="row">
         {who}
-        <span class="detail">
-          {by === "commit" && action !== "start" ? "signature" : PROOF[by]}
-          {from.length > 0 && `, from ${from.join(" ")}`}
-        </span>
+        <span class="detail">{auditProof(entry)}</span>
       </th>
       <td class="log-time">
         <time dateTime={at} title={at}>

@@ -1,4 +1,4 @@
-import type { EventPage } from "../../../../shared/contract/api/pages.ts";
+import type { EventCounts, EventPage } from "../../../../shared/contract/api/pages.ts";
 import { siteId } from "../../../../shared/contract/documents/schema-types.ts";
 import type { EventKind } from "../../../../shared/contract/messages/event.ts";
 import { eventKindText } from "../../../../shared/texts/labels.ts";
@@ -7,11 +7,12 @@ import { dayParameters, Time } from "../parts/clock.tsx";
 import { EVENT_STYLE, EventList } from "../parts/event-list.tsx";
 import { FilterField, SiteChoices, useFoundSites } from "../parts/filters.tsx";
 import { Icon } from "../parts/icon.tsx";
+import { pageHref } from "../parts/list-table.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Incomplete, Loading, Refused } from "../parts/states.tsx";
 import { useStillRows } from "../parts/still-list.tsx";
 import { useHub, useSettled } from "../state/hub-answer.ts";
-import { hrefWith, queryValue, setQuery } from "../state/router.ts";
+import { queryValue, setQuery } from "../state/router.ts";
 import { siteName } from "../state/site-names.ts";
 
 const KINDS = Object.keys(EVENT_STYLE) as EventKind[];
@@ -29,14 +30,20 @@ export function EventsPage() {
   // A site that has left the fleet still has events under its id.
   const id = chosen?.id ?? (choices?.length === 0 && siteId.safeParse(site).success ? site : undefined);
   const isAmbiguous = site.trim() !== "" && id === undefined;
-  const filter = Object.entries({ site: id, find: text, kind, before }).flatMap(([name, value]) =>
-    value ? [[name, String(value)]] : [],
-  );
-  const path = `/api/ui/events?${new URLSearchParams(filter)}${period}`;
+  const filter = { site: id, find: text };
+  const path = `/api/ui/events?${queryOf({ ...filter, kind, before })}${period}`;
+  const countsPath = `/api/ui/event-counts?${queryOf(filter)}${period}`;
   // The hub may read many events to search and count them.
   const answer = useHub<EventPage>(isAmbiguous ? null : path, { follows: "sparingly" });
+  const counted = useHub<EventCounts>(isAmbiguous ? null : countsPath, { follows: "sparingly" });
+  const { counts = {}, countedSince, completeSince } = counted.data ?? {};
+  const refresh = (): void => {
+    answer.refresh();
+    counted.refresh();
+  };
+  const at = answer.at && Math.min(answer.at, counted.at ?? answer.at);
   const { data, refusal: ofEvents } = answer;
-  const refusal = ofSearch ?? ofEvents;
+  const refusal = ofSearch ?? ofEvents ?? counted.refusal;
   // A restored hub uses the rows of its lost events again.
   const [shown, update] = useStillRows(
     data === null ? "" : path,
@@ -46,12 +53,12 @@ export function EventsPage() {
   const next = update && data?.next != null ? shown.at(-1)?.row : data?.next;
   return (
     <>
-      <PageTitle title="Events" actions={!isAmbiguous && <AsOf {...answer} what="the events" />} />
+      <PageTitle title="Events" actions={!isAmbiguous && <AsOf {...{ at, refresh }} what="the events" />} />
       <div class="tools">
         <div class="conditions" role="group" aria-label="Filter by kind">
           {KINDS.map((name) => {
-            const count = data?.counts[name] ?? 0;
-            return count === 0 && kind !== name ? null : <KindChip key={name} name={name} count={count} kind={kind} />;
+            const count = counted.data === null ? null : (counts[name] ?? 0);
+            return !count && kind !== name ? null : <KindChip key={name} name={name} count={count} kind={kind} />;
           })}
         </div>
         <label>
@@ -90,12 +97,17 @@ export function EventsPage() {
       ) : (
         data === null && refusal === null && <Loading what="the events" />
       )}
-      {data?.countedSince !== undefined && (
+      {countedSince !== undefined && (
         <p class="quiet">
-          The counts and the search reach back only to <Time at={data.countedSince} />.
+          The counts reach back only to <Time at={countedSince} />.
         </p>
       )}
-      <Incomplete what="events" since={data?.completeSince} />
+      {data?.searchedSince !== undefined && (
+        <p class="quiet">
+          This page of the search reaches back only to <Time at={data.searchedSince} />.
+        </p>
+      )}
+      <Incomplete what="events" since={completeSince} />
       {refusal === null && data !== null && shown.length === 0 && (
         <p class="empty-state">
           {text === "" && kind === null
@@ -106,11 +118,15 @@ export function EventsPage() {
       <EventList events={shown} />
       {update}
       <p class="pager">
-        {before !== null && <a href={hrefWith({ before: null })}>Newest</a>}
-        {next != null && <a href={hrefWith({ before: String(next) })}>Older</a>}
+        {before !== null && <a href={pageHref({ before: null })}>Newest</a>}
+        {next != null && <a href={pageHref({ before: String(next) })}>Older</a>}
       </p>
     </>
   );
+}
+
+function queryOf(values: Readonly<Record<string, string | number | null | undefined>>): URLSearchParams {
+  return new URLSearchParams(Object.entries(values).flatMap(([name, value]) => (value ? [[name, String(value)]] : [])));
 }
 
 /** Returns the parameter `hours` for the hub, or nothing if the page does not offer this value. */
@@ -118,7 +134,7 @@ function hoursText(hours: string | null): string {
   return hours !== null && Object.hasOwn(SINCE, hours) ? `&hours=${hours}` : "";
 }
 
-function KindChip({ name, count, kind }: { name: EventKind; count: number; kind: string | null }) {
+function KindChip({ name, count, kind }: { name: EventKind; count: number | null; kind: string | null }) {
   const [tone, icon] = EVENT_STYLE[name];
   return (
     <button
@@ -128,7 +144,7 @@ function KindChip({ name, count, kind }: { name: EventKind; count: number; kind:
       onClick={() => setQuery({ before: null, kind: kind === name ? null : name })}
     >
       <Icon name={icon} />
-      <b>{count.toLocaleString("en")}</b> {eventKindText(name)}
+      <b>{count?.toLocaleString("en")}</b> {eventKindText(name)}
     </button>
   );
 }

@@ -36,6 +36,8 @@ interface FoundSites {
   /** Is set if the text means only one of the sites. */
   chosen: SiteTableRow | undefined;
   refusal: Refusal | null;
+  /** While this is true, the other fields are still about an earlier text. */
+  isTyping: boolean;
 }
 
 /** Finds the sites that a person may mean with a name, an id, or other words of a search. */
@@ -46,7 +48,7 @@ export function useFoundSites(typed: string, except?: string): FoundSites {
   const choices = data?.rows.filter(({ id }) => id !== except) ?? null;
   const exact = choices?.filter(({ id, name }) => id === text || name.toLowerCase() === text);
   const [chosen] = [exact, choices].find((some) => some?.length === 1) ?? [];
-  return { choices, chosen, refusal };
+  return { choices, chosen, refusal, isTyping: text !== wanted };
 }
 
 /** A click puts the id of a site into the parameter `name`. */

@@ -46,7 +46,15 @@ function Heading({ column }: { column: Column }) {
   );
 }
 
-export function SitePager({ from, total, size }: { from: number; total: number; size: number }) {
+interface PagerProps {
+  from: number;
+  total: number;
+  size: number;
+  /** Another page begins at the element with this id. */
+  top?: string;
+}
+
+export function SitePager({ from, total, size, top }: PagerProps) {
   if (total <= size) return null;
   return (
     <nav class="pager" aria-label="Pages of the list">
@@ -54,8 +62,13 @@ export function SitePager({ from, total, size }: { from: number; total: number; 
         {(from + 1).toLocaleString("en")} to {Math.min(total, from + size).toLocaleString("en")} of{" "}
         {formatCount(total, "site")}
       </span>
-      {from > 0 && <a href={hrefWith({ from: from > size ? String(from - size) : null })}>Previous</a>}
-      {from + size < total && <a href={hrefWith({ from: String(from + size) })}>Next</a>}
+      {from > 0 && <a href={pageHref({ from: from > size ? String(from - size) : null }, top)}>Previous</a>}
+      {from + size < total && <a href={pageHref({ from: String(from + size) }, top)}>Next</a>}
     </nav>
   );
+}
+
+/** A link to another page of a list leads to the top of that list. */
+export function pageHref(changes: Readonly<Record<string, string | null>>, top = "main"): string {
+  return `${hrefWith(changes)}#${top}`;
 }

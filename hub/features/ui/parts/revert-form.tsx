@@ -1,5 +1,5 @@
 import { useRef, useState } from "preact/hooks";
-import type { BundleDetails, BundleVersionView } from "../../../../shared/contract/api/bundle.ts";
+import type { BundleDetails } from "../../../../shared/contract/api/bundle.ts";
 import type { BundleRevertView } from "../../../../shared/contract/api/bundle-revert.ts";
 import {
   choiceText,
@@ -21,12 +21,6 @@ export interface RevertRequest {
 
 const MAX_CHOICES = 20;
 
-/** People can go back to a version that has completed, and that no rollout has reverted. */
-export function isRevertTarget({ rollouts = [], removes }: BundleVersionView): boolean {
-  const has = (...states: string[]): boolean => rollouts.some(({ state }) => states.includes(state));
-  return removes === undefined && has("stable", "outdated") && !has("reverted");
-}
-
 /** This form does the same as `skerry revert`. */
 export function RevertForm({ revertOf: bundle, to: suggested, close }: RevertRequest & { close(): void }) {
   const path = `/api/v1/bundles/${bundle}/revert`;
@@ -45,7 +39,6 @@ export function RevertForm({ revertOf: bundle, to: suggested, close }: RevertReq
   const seenVersions = firstSeen.current.get(picked)?.versions ?? [];
   const added = data?.versions.filter((version) => !seenVersions.includes(version)) ?? [];
   const details = useHub<BundleDetails>(`/api/v1/bundles/${bundle}?last=${MAX_CHOICES}`).data;
-  const earlier = details?.versions.filter(isRevertTarget) ?? [];
   const title = `Revert ${bundle}`;
   if (done !== undefined) return <Result {...{ title, close }} text={<Outcome view={done} />} />;
   const request = () => ({ path, body: { ...(data?.to && { to: data.to }), seen: data?.stateId } });
@@ -64,18 +57,7 @@ export function RevertForm({ revertOf: bundle, to: suggested, close }: RevertReq
           {choiceText(choice)}
         </label>
       ))}
-      {earlier.length > 1 && (
-        <label>
-          Revert to
-          <select value={to ?? data?.to ?? ""} onChange={({ currentTarget }) => setTo(currentTarget.value)}>
-            {earlier.map(({ version, published }) => (
-              <option key={version} value={version ?? ""}>
-                {[version, published?.change?.subject].filter(Boolean).join(": ")}
-              </option>
-            ))}
-          </select>
-        </label>
-      )}
+      {details !== null && <TargetChoice details={details} shown={data} to={to} setTo={setTo} />}
       {refusal !== null && <p class="problem">The hub cannot show the effect: {refusal.detail}</p>}
       {refusal === null && data === null && <p class="quiet">Counting the sites…</p>}
       {refusal === null && data !== null && data.choices === undefined && <Preview view={data} />}
@@ -86,6 +68,39 @@ export function RevertForm({ revertOf: bundle, to: suggested, close }: RevertReq
         </label>
       ))}
     </VerbForm>
+  );
+}
+
+interface ChoiceProps {
+  details: BundleDetails;
+  /** This is the preview of the revert to `to`, once it has loaded. */
+  shown: BundleRevertView | null;
+  to: string | undefined;
+  setTo(version: string): void;
+}
+
+/** A version to which a revert would change nothing is no choice, even as the hub's default. */
+function TargetChoice({ details: { revertTargets = [], versions }, shown, to, setTo }: ChoiceProps) {
+  const chosen = shown?.runs.length === 0 ? undefined : to;
+  const targets = chosen === undefined || revertTargets.includes(chosen) ? revertTargets : [chosen, ...revertTargets];
+  if (targets.every((target) => target === chosen)) return null;
+  const subjectOf = (target: string) => versions.find(({ version }) => version === target)?.published?.change?.subject;
+  return (
+    <label>
+      Revert to
+      <select value={chosen ?? ""} onChange={({ currentTarget }) => setTo(currentTarget.value)}>
+        {chosen === undefined && (
+          <option value="" disabled>
+            choose a version
+          </option>
+        )}
+        {targets.map((target) => (
+          <option key={target} value={target}>
+            {[target, subjectOf(target)].filter(Boolean).join(": ")}
+          </option>
+        ))}
+      </select>
+    </label>
   );
 }
 

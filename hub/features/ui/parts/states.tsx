@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { incompleteText } from "../../../../shared/texts/time-text.ts";
 import type { Refusal } from "../state/ask-hub.ts";
-import { signInHref } from "../state/person.ts";
+import { seesOnlyPart, signInHref } from "../state/person.ts";
 import { hubNow } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
 import { Prose } from "./summary.tsx";
@@ -37,7 +37,12 @@ export function Refused({ refusal: { status, detail, fix } }: { refusal: Refusal
   return (
     <Notice title={status === 404 ? "Not found" : status === 403 ? "Not allowed" : "No answer"}>
       <Prose text={detail} />
-      {fix !== undefined && <span class="fix">{fix}</span>}
+      {status === 404 && seesOnlyPart() && <span class="fix">If it exists, your role does not cover it.</span>}
+      {fix !== undefined && (
+        <span class="fix">
+          <Prose text={fix} />
+        </span>
+      )}
     </Notice>
   );
 }

@@ -1,7 +1,7 @@
 import type { Label } from "../../../../shared/texts/labels.ts";
 import { withSiteNames } from "../../../../shared/texts/site-words.ts";
 import { withLocalTimes } from "../../../../shared/texts/time-text.ts";
-import { siteNames } from "../state/site-names.ts";
+import { siteName } from "../state/site-names.ts";
 import { hubNow } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
 
@@ -26,7 +26,7 @@ export function Headline({ sign: { tone, icon, text }, age }: { sign: Label; age
 export function Prose({ text }: { text: string }) {
   // The punctuation after a command stays with it, so that no line begins with a full stop.
   const parts = text.split(/(`[^`]*`[.,;:]?)/).map((part, index) => {
-    if (index % 2 === 0) return withSiteNames(withLocalTimes(part, hubNow()), siteNames.value);
+    if (index % 2 === 0) return withSiteNames(withLocalTimes(part, hubNow()), { get: siteName });
     const [, command, punctuation] = part.split("`");
     return (
       <span key={index} class="inline-command">

@@ -32,6 +32,7 @@ import { KnownForm } from "./known-form.tsx";
 import { RevertForm, type RevertRequest } from "./revert-form.tsx";
 import { randomId } from "./send-verb.ts";
 import { SiteLink } from "./site-link.tsx";
+import { SkipForm } from "./skip-form.tsx";
 import { Prose } from "./summary.tsx";
 import { Result, VerbForm } from "./verb-form.tsx";
 
@@ -197,6 +198,7 @@ function Form({ request, id }: { request: VerbRequest; id: string }) {
     return <Result title="Nothing was changed" {...{ text, close }} />;
   }
   if ("isLoading" in request) return <WaitForHub />;
+  if ("run" in request && request.verb === "skip") return <SkipForm {...request} {...{ id, close }} />;
   if ("run" in request) return <RunForm {...request} id={id} />;
   if ("revertOf" in request) return <RevertForm {...request} close={close} />;
   if ("trouble" in request) return <KnownForm {...request} close={close} />;
@@ -224,14 +226,7 @@ function WaitForHub() {
   );
 }
 
-function RunForm({
-  run,
-  verb,
-  resumed,
-  notDone,
-  id,
-  file: rollout,
-}: Extract<VerbRequest, { verb: Verb }> & { id: string }) {
+function RunForm({ run, verb, resumed, id, file: rollout }: Extract<VerbRequest, { verb: Verb }> & { id: string }) {
   const path = `/api/v1/rollouts/${run.rollout}/runs/${run.id}`;
   const preview = useHub<RevertView>(verb === "revert" ? `${path}/return` : null);
   const title = VERB[verb];
@@ -240,9 +235,9 @@ function RunForm({
   // The hub refuses these verbs if another wave has opened in the meantime.
   const isForWave = WAVE_VERBS.has(verb) && !(verb === "approve" && takeoversToApprove(run).length > 0);
   const wave = isForWave ? run.wave : null;
-  const request = (field: (name: string) => string) => ({
+  const request = () => ({
     path: `${path}/${verb}`,
-    body: { id, seen: run.stateId, ...(wave !== null && { wave }), ...(verb === "skip" && { site: field("site") }) },
+    body: { id, seen: run.stateId, ...(wave !== null && { wave }) },
   });
   return (
     <VerbForm
@@ -268,17 +263,6 @@ function RunForm({
             Lift the stop, and give {version} to the sites again
           </label>
         </>
-      )}
-      {verb === "skip" && (
-        <label>
-          Site
-          <input name="site" required maxLength={63} autocomplete="off" list="sites-not-done" />
-          <datalist id="sites-not-done">
-            {notDone.rows.map(({ site }) => (
-              <option key={site} value={site} label={siteName(site)} />
-            ))}
-          </datalist>
-        </label>
       )}
     </VerbForm>
   );

@@ -85,7 +85,11 @@ export function VerbForm({
       {problem !== null && (
         <p class="problem" role="alert">
           <Prose text={problem.detail} />
-          {problem.fix !== undefined && <span class="fix">{problem.fix}</span>}
+          {problem.fix !== undefined && (
+            <span class="fix">
+              <Prose text={problem.fix} />
+            </span>
+          )}
           {problem.status === 401 && (
             <span class="fix">
               <a href={signInHref()} target="_blank" rel="noopener">

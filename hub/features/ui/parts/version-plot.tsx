@@ -3,7 +3,7 @@ import type { BundleDetails } from "../../../../shared/contract/api/bundle.ts";
 import { formatCount } from "../../../../shared/texts/labels.ts";
 import { fleetStatus } from "../state/hub-stream.ts";
 import type { drawPlot, PlottedHistory } from "./plot.ts";
-import { colourOf, VERSION_COLOURS } from "./plot-colour.ts";
+import { versionColours } from "./plot-colour.ts";
 
 /** Shows in a stacked chart how many sites ran each version, beginning at `since`. */
 export function VersionPlot({ bundle, since = "" }: { bundle: BundleDetails; since?: string }) {
@@ -38,12 +38,13 @@ export function VersionPlot({ bundle, since = "" }: { bundle: BundleDetails; sin
     <figure class="plot panel padded">
       <div ref={box} class="plot-box" aria-hidden="true" />
       <figcaption>
-        {shown.versions.map(({ version, removes, sites, hasFailed, colour }) => (
+        {shown.versions.map(({ version, removes, sites, hasFailed, stopped, colour }) => (
           <span key={version} class={`plot-key plot-${colour}`}>
             <i aria-hidden="true" />
             <span>
               {removes ? "removed" : version}
-              {hasFailed && <b class="plot-failed"> (failed)</b>}: {formatCount(sites[index] ?? 0, "site")}
+              {hasFailed && <b class="plot-failed"> ({stopped ?? "failed"})</b>}:{" "}
+              {formatCount(sites[index] ?? 0, "site")}
             </span>
           </span>
         ))}
@@ -55,10 +56,7 @@ export function VersionPlot({ bundle, since = "" }: { bundle: BundleDetails; sin
   );
 }
 
-/**
- * Keeps as many versions as there are colours, and extends their last counts to the present. The
- * versions that sites run now come before the newest ones, and the others are shown as one.
- */
+/** Extends the last counts to the present. The versions without a colour are shown as one. */
 function lastVersions(bundle: BundleDetails, since: string, now: string): PlottedHistory {
   const { times, versions } = bundle.history;
   const first = Math.max(
@@ -69,15 +67,17 @@ function lastVersions(bundle: BundleDetails, since: string, now: string): Plotte
     ...version,
     sites: [...version.sites.slice(first), version.sites.at(-1) ?? 0],
   }));
-  const ranked = all.toReversed().toSorted((a, b) => (b.sites.at(-1) ?? 0) - (a.sites.at(-1) ?? 0));
-  const named = new Set(ranked.slice(0, VERSION_COLOURS));
-  const others = all.filter((version) => !named.has(version) && version.sites.some((count) => count > 0));
+  const colours = versionColours(bundle);
+  const others = all.filter(({ digest, sites }) => !colours.has(digest) && sites.some((count) => count > 0));
   const sums = others[0]?.sites.map((_, index) => others.reduce((sum, { sites }) => sum + (sites[index] ?? 0), 0));
   return {
     times: [...times.slice(first).map((time) => (time < since ? since : time)), now],
     versions: [
       ...(sums === undefined ? [] : [{ version: "others", digest: "", sites: sums, colour: "unknown" as const }]),
-      ...all.filter((each) => named.has(each)).map((each) => ({ ...each, colour: colourOf(bundle, each.digest) })),
+      ...all.flatMap((each) => {
+        const colour = colours.get(each.digest);
+        return colour === undefined ? [] : { ...each, colour };
+      }),
     ],
   };
 }

@@ -46,11 +46,13 @@ export function RolloutPage({ name, id, file, run }: Props) {
   return (
     <>
       <PageTitle title={name} above={<a href="/applications">Applications</a>} />
-      <Notice title="This rollout has no run">
-        {file === undefined
-          ? `There is no rollouts/${name}.yaml in the fleet repository.`
-          : (file.refused ?? "It starts soon.")}
-      </Notice>
+      {file === undefined ? (
+        <Notice title="There is no such rollout">
+          The fleet repository has no <code>rollouts/{name}.yaml</code>, or you may not see it.
+        </Notice>
+      ) : (
+        <Notice title="This rollout has no run">{file.refused ?? "It starts soon."}</Notice>
+      )}
     </>
   );
 }
@@ -83,7 +85,7 @@ function Run({ page }: { page: RunPage }) {
       )}
       <div class="columns">
         <div>
-          <State page={page} />
+          <State page={page} canRevertBundle={(bundle?.revertTargets?.length ?? 0) > 0} />
           <Cards cards={ownCards} hasButtons={false} />
           <Section id="waves" title="Waves">
             <WaveTable {...page} />
@@ -120,7 +122,7 @@ function Run({ page }: { page: RunPage }) {
 }
 
 /** Says how far the run has come, what it waits for, and what a person can do. */
-function State({ page }: { page: RunPage }) {
+function State({ page, canRevertBundle }: { page: RunPage; canRevertBundle: boolean }) {
   const { run, headline } = page;
   const forecast = forecastSentence(run, hubNow());
   const icon = headline?.tone === "good" ? "check" : headline?.tone === "none" ? "ring" : "bang";
@@ -142,7 +144,7 @@ function State({ page }: { page: RunPage }) {
             <Icon name="clock" /> {forecast}
           </p>
         )}
-        <RunButtons page={page} />
+        <RunButtons {...{ page, canRevertBundle }} />
         <Advice text={run.next} hasButtons />
       </div>
     </Section>

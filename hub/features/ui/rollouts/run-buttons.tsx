@@ -5,6 +5,7 @@ import { hasFailed, VERB } from "../../../../shared/texts/labels.ts";
 import { resumesLateSites, verbEffect } from "../../../../shared/texts/verb-effect.ts";
 import { verdictOf } from "../../../../shared/texts/verdict.ts";
 import { Fold } from "../parts/fold.tsx";
+import { Prose } from "../parts/summary.tsx";
 import { openRecordsOnly, openRevert, openRunVerb, RECORDS_ONLY } from "../parts/verb-dialog.tsx";
 import { cards } from "../state/cards.ts";
 import { mayUse, mayUseOnRun } from "../state/person.ts";
@@ -16,7 +17,7 @@ interface Props {
 }
 
 /** Shows buttons for the usual next steps. The other verbs are folded away. */
-export function RunButtons({ page }: { page: RunPage }) {
+export function RunButtons({ page, canRevertBundle }: { page: RunPage; canRevertBundle: boolean }) {
   const [run, file] = [page.run, page.isNewest ? page.file : undefined];
   const usual = usualVerbs(run).filter((verb) => mayUseOnRun(run, verb));
   const others = run.verbs.filter((verb) => !usual.includes(verb) && mayUseOnRun(run, verb));
@@ -29,7 +30,7 @@ export function RunButtons({ page }: { page: RunPage }) {
     <>
       <div class="verbs">
         {usual.map((verb) => button(verb, verb === usual[0] && hasFailed(run) ? "verb-sure" : `verb-${verb}`))}
-        {page.isNewest && run.keepsContent && mayUse("revert") && (
+        {page.isNewest && run.keepsContent && canRevertBundle && mayUse("revert") && (
           <button type="button" class="verb verb-revert" onClick={() => openRevert(run)}>
             {VERB.revert}
           </button>
@@ -45,12 +46,12 @@ export function RunButtons({ page }: { page: RunPage }) {
           <ul>
             {others.map((verb) => (
               <li key={verb}>
-                {button(verb, `small verb-${verb}`)} {verbEffect(run, verb)}
+                {button(verb, `small verb-${verb}`)} <Prose text={verbEffect(run, verb)} />
               </li>
             ))}
             {run.notNow.map(({ verb, why }) => (
               <li key={verb} class="quiet">
-                <b>{VERB[verb]}</b> Not possible now: {why}
+                <b>{VERB[verb]}</b> Not possible now: <Prose text={why} />
               </li>
             ))}
           </ul>

@@ -9,6 +9,7 @@ import { SiteLink } from "../parts/site-link.tsx";
 import { useStillRows } from "../parts/still-list.tsx";
 import { Prose } from "../parts/summary.tsx";
 import { pageQuery } from "../state/hub-stream.ts";
+import { mayUse } from "../state/person.ts";
 import { siteName } from "../state/site-names.ts";
 
 /** Lists the sites that the run has reached or passed over, but that have not succeeded. */
@@ -17,7 +18,9 @@ export function RunSites({ run, notDone }: Pick<RunPage, "run" | "notDone">) {
   if (notDone.total === 0) return null;
   return (
     <section aria-labelledby="waiting-sites">
-      <h2 id="waiting-sites">Sites that are not done</h2>
+      <h2 id="waiting-sites" tabIndex={-1}>
+        Sites that are not done
+      </h2>
       <ListTable columns={["Site", "Wave", "State", "Since", "Why"]}>
         {rows.map(({ why, site, wave, outcome, since, code, note }) => (
           <tr key={site}>
@@ -33,7 +36,7 @@ export function RunSites({ run, notDone }: Pick<RunPage, "run" | "notDone">) {
             </td>
             <td class="reason">
               <Prose text={why} />{" "}
-              {FAILED_OUTCOMES.includes(outcome) && (
+              {FAILED_OUTCOMES.includes(outcome) && mayUse("logs") && (
                 <a href={`${siteHref(site)}#bundle-${run.bundle}`} aria-label={`Logs of ${siteName(site)}`}>
                   Logs
                 </a>
@@ -43,7 +46,7 @@ export function RunSites({ run, notDone }: Pick<RunPage, "run" | "notDone">) {
         ))}
       </ListTable>
       {update}
-      <SitePager {...notDone} size={NOT_DONE_PER_PAGE} />
+      <SitePager {...notDone} size={NOT_DONE_PER_PAGE} top="waiting-sites" />
     </section>
   );
 }

@@ -7,6 +7,7 @@ import { bundleHref, rolloutHref, siteHref, sitesHref } from "../../../../shared
 import { stageLabel } from "../../../../shared/findings/status/stage-text.ts";
 import type { Label } from "../../../../shared/texts/labels.ts";
 import { formatCount } from "../../../../shared/texts/labels.ts";
+import { searchTerms } from "../../../../shared/texts/search-terms.ts";
 import { useHub, useSettled } from "../state/hub-answer.ts";
 import { fleetStatus } from "../state/hub-stream.ts";
 
@@ -38,7 +39,7 @@ export function useSearchResults(typed: string): { results: SearchResult[]; fail
   const answers = [sites, bundles, ...(seeksCommits ? [commits] : [])];
   if (text !== typed || answers.some(({ data, refusal }) => (data ?? refusal) === null)) return null;
 
-  const terms = text.toLowerCase().split(/\s+/);
+  const terms = searchTerms(text.toLowerCase());
   const isNamed = ({ name, detail = "" }: SearchResult): boolean =>
     terms.every((term) => `${name} ${detail}`.toLowerCase().includes(term));
   const isExact = ({ name, detail }: SearchResult): boolean => [name.toLowerCase(), detail].includes(terms.join(" "));

@@ -1,10 +1,11 @@
 import { useEffect, useState } from "preact/hooks";
 import type { ActionAnswer } from "../../../../shared/contract/api/actions.ts";
-import type { ActionView } from "../../../../shared/contract/api/site.ts";
+import type { ActionView, SiteOperation } from "../../../../shared/contract/api/site.ts";
 import { plainText } from "../../../../shared/plain-text.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { postAsPerson, randomId } from "../parts/send-verb.ts";
 import { Loading, Refused } from "../parts/states.tsx";
+import { Prose } from "../parts/summary.tsx";
 import { openOperation } from "../parts/verb-dialog.tsx";
 import type { Answer } from "../state/ask-hub.ts";
 import { askHub } from "../state/ask-hub.ts";
@@ -18,12 +19,12 @@ interface Props {
   site: string;
   bundle: string;
   action: ActionView;
-  /** If this is false, the page only offers the result of an earlier run. */
-  canRun: boolean;
+  operations: readonly SiteOperation[];
 }
 
 /** Shows the buttons of one action, and follows a run until it has ended. */
-export function SiteAction({ site, bundle, action, canRun }: Props) {
+export function SiteAction({ site, bundle, action, operations }: Props) {
+  const canRun = operations.includes("run");
   const [followed, setFollowed] = useState<Followed | null>(null);
   const { name, description } = action;
   useEffect(() => {
@@ -52,9 +53,15 @@ export function SiteAction({ site, bundle, action, canRun }: Props) {
           Run {name}
         </button>
       )}
-      <button type="button" class="verb" aria-label={`Last result of ${name}`} onClick={showLast}>
-        {canRun ? "Last result" : `Last result of ${name}`}
-      </button>
+      {operations.includes("result") ? (
+        <button type="button" class="verb" aria-label={`Last result of ${name}`} onClick={showLast}>
+          {canRun ? "Last result" : `Last result of ${name}`}
+        </button>
+      ) : (
+        <span>
+          Action <code>{name}</code>
+        </span>
+      )}
       <span class="quiet">{description}</span>
       {followed !== null && <Result {...followed} />}
     </div>
@@ -71,7 +78,9 @@ function Result(followed: Followed) {
   const { data, refusal } = followed;
   if (refusal !== null)
     return isPending(followed) ? (
-      <p role="status">Waiting for the result. {refusal.detail}</p>
+      <p role="status">
+        Waiting for the result. <Prose text={refusal.detail} />
+      </p>
     ) : (
       <Refused refusal={refusal} />
     );

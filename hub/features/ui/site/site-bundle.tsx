@@ -1,12 +1,10 @@
 import type { BundleView, SiteView } from "../../../../shared/contract/api/fleet.ts";
 import type { SiteDetails } from "../../../../shared/contract/api/site.ts";
 import { describeImages } from "../../../../shared/contract/messages/report.ts";
-import { suspensionsOf } from "../../../../shared/contract/messages/suspension.ts";
 import { siteRowOf } from "../../../../shared/findings/causes.ts";
 import { bundleHref } from "../../../../shared/findings/status/links.ts";
 import { recentCrash } from "../../../../shared/texts/crash-text.ts";
 import { hasWantedFailed, isPresentFailure, STATE, versionName } from "../../../../shared/texts/labels.ts";
-import { isMoving } from "../../../../shared/texts/site-health.ts";
 import { Elapsed, TimeAgo } from "../parts/clock.tsx";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
@@ -34,9 +32,8 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
   const site = view.id;
   const { bundle: name, digest, values, record, state, since, objects, images, wanted, crashes } = bundle;
   const isSame = wanted !== null && wanted.digest === digest;
-  const allowsLogs = (of = "") => details?.withoutLogs?.includes(of) !== true;
-  const allowsRepair = (repair: "restart" | "suspend") =>
-    !isMoving(bundle) && details !== null && details.withoutRepairs?.includes(repair) !== true;
+  const operations = details?.operations ?? [];
+  const hasLogs = operations.includes("logs") && details?.withoutLogs?.includes(digest ?? "") !== true;
   const crash = recentCrash(crashes);
   const isUnwell = crash !== undefined || hasWantedFailed(bundle) || (objects?.healthy ?? 0) < (objects?.total ?? 0);
   const isExplained = view.findings?.some(
@@ -103,9 +100,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
             </p>
           )}
           {isFailurePresent && <Failure site={view} bundle={bundle} details={details} />}
-          {crashes?.last !== undefined && (
-            <LastCrash site={site} bundle={name} last={crashes.last} hasLogs={allowsLogs(digest ?? "")} />
-          )}
+          {crashes?.last !== undefined && <LastCrash site={site} bundle={name} last={crashes.last} hasLogs={hasLogs} />}
           <VersionHistory history={details.history} now={now} />
           {details.lastFailure !== null && !isFailurePresent && (
             <Fold name={`failure-${name}`} summary="An earlier update that failed">
@@ -120,27 +115,15 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
         </>
       )}
       {digest !== null && (
-        <RepairButtons
-          site={site}
-          bundle={name}
-          isSuspended={suspensionsOf(view, name).length > 0}
-          canSuspend={allowsRepair("suspend")}
-          revertsTo={details?.revertsTo}
-        />
+        <RepairButtons site={site} bundle={name} operations={operations} revertsTo={details?.revertsTo} />
       )}
       {details?.actionsRefused !== undefined && (
         <p class="site-why">
-          <b>No action can start:</b> {details.actionsRefused}.
+          <b>No action can start:</b> <Prose text={`${details.actionsRefused}.`} />
         </p>
       )}
       {details?.actions?.map((action) => (
-        <SiteAction
-          key={`${site} ${action.name}`}
-          site={site}
-          bundle={name}
-          action={action}
-          canRun={details.actionsRefused === undefined}
-        />
+        <SiteAction key={`${site} ${action.name}`} site={site} bundle={name} action={action} operations={operations} />
       ))}
       {objects !== null && (
         <SiteObjects
@@ -148,8 +131,8 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
           bundle={name}
           changed={JSON.stringify([digest, state, objects, crashes?.last, view.connection, view.event])}
           isOpenAtFirst={view.connection === "online" && (isUnwell || objects.drifted > 0)}
-          hasLogs={allowsLogs(digest ?? "")}
-          canRestart={allowsRepair("restart")}
+          hasLogs={hasLogs}
+          canRestart={operations.includes("restart")}
           crash={crash}
         />
       )}
@@ -163,7 +146,7 @@ function Failure({
   bundle,
   details,
 }: Pick<Props, "site" | "bundle"> & { details: NonNullable<Props["details"]> }) {
-  const { lastFailure: failure, withoutLogs } = details;
+  const { lastFailure: failure, withoutLogs, operations } = details;
   if (failure === null) return null;
   return (
     <>
@@ -179,11 +162,13 @@ function Failure({
           <code>{"logs: { sites: {} }"}</code> to <code>bundle.yaml</code> before you release them.
         </p>
       ) : (
-        <SiteLogs
-          key={site.id}
-          site={site.id}
-          requests={{ "Logs of the failed version": { bundles: [bundle.bundle], of: "failed" } }}
-        />
+        operations?.includes("logs") && (
+          <SiteLogs
+            key={site.id}
+            site={site.id}
+            requests={{ "Logs of the failed version": { bundles: [bundle.bundle], of: "failed" } }}
+          />
+        )
       )}
     </>
   );

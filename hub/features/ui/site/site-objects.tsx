@@ -8,6 +8,7 @@ import { hubNow } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
+import { Prose } from "../parts/summary.tsx";
 import { actionsDone, useHub } from "../state/hub-answer.ts";
 import { SiteLogs } from "./site-logs.tsx";
 import { RestartButton } from "./site-repair.tsx";
@@ -79,7 +80,12 @@ function Tree({ changed, ...props }: TreeProps) {
 
 function Objects({ data, site, bundle: name, ...row }: Omit<TreeProps, "changed"> & { data: SiteObjectList }) {
   const bundle = data.bundles.find((other) => other.bundle === name);
-  if (bundle === undefined) return <p class="quiet">{data.missing ?? "The site has no objects of this bundle."}</p>;
+  if (bundle === undefined)
+    return (
+      <p class="quiet">
+        <Prose text={data.missing ?? "The site has no objects of this bundle."} />
+      </p>
+    );
   const namespaces = Map.groupBy(bundle.objects, ({ namespace }) => namespace);
   return (
     <>
@@ -130,7 +136,7 @@ function ObjectRow({
   return (
     <li class={`tone-${tone}`}>
       <Icon name={icon} /> <code>{name}</code> <span class="object-health">{text}</span>
-      {reason !== null && <span class="reason"> {reason}</span>}
+      {reason !== null && <span class="reason object-reason">{reasonLine(reason)}</span>}
       {drift !== null && (
         <span class="object-drift tone-warn">
           <Icon name="bang" /> drifted: {drift}
@@ -157,6 +163,11 @@ function ObjectRow({
       )}
     </li>
   );
+}
+
+/** The site's reason may continue the object's name, as in `is not ready`, but has its own line. */
+function reasonLine(reason: string): string {
+  return reason.replace(/^is /, "");
 }
 
 function PodRow({ pod, sign: { icon, tone } }: { pod: Pod; sign: Label }) {

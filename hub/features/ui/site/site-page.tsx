@@ -21,8 +21,7 @@ import { Loading, Notice, Refused } from "../parts/states.tsx";
 import { chosenTab, Tabs } from "../parts/tabs.tsx";
 import { openSiteVerb } from "../parts/verb-dialog.tsx";
 import { useHub } from "../state/hub-answer.ts";
-import { fleetStatus } from "../state/hub-stream.ts";
-import { isLimitedFor, mayUse } from "../state/person.ts";
+import { mayUse } from "../state/person.ts";
 import { ConnectionStrip } from "./connection-strip.tsx";
 import { OfflineAdvice } from "./offline-advice.tsx";
 import { SiteBundle } from "./site-bundle.tsx";
@@ -92,6 +91,7 @@ function Overview({ site, details }: Props) {
     <div class="columns">
       <div>
         <Findings site={site} />
+        <Queued site={site} details={details} />
         <OfflineAdvice site={site} />
         <SiteChanges title="Last changes" changes={details?.changes.slice(0, LAST_CHANGES) ?? []} />
         <Section id="bundles" title={site.state === "offline" ? "Bundles, as last reported" : "Bundles"}>
@@ -117,6 +117,32 @@ function Overview({ site, details }: Props) {
         {details !== null && <ConnectionStrip connections={details.connections} now={details.now} />}
       </div>
     </div>
+  );
+}
+
+/** The hub keeps a command for a site that is away, so that nobody needs to send it again. */
+function Queued({ site, details }: Props) {
+  const bundles = details?.bundles.flatMap(({ bundle, queued }) => (queued ? { bundle, ...queued } : [])) ?? [];
+  if (bundles.length === 0) return null;
+  return (
+    <Section id="queued" title="Queued for this site">
+      <ul class="cards panel rows">
+        {bundles.map(({ bundle, verb, who, reason }) => (
+          <li key={bundle} class="card tone-away">
+            <Icon name="clock" />
+            <p class="card-title">
+              <b>
+                The {verb} of {bundle} waits{" "}
+                {site.connection === "offline" ? "until the site connects" : "for the site"}
+              </b>
+            </p>
+            <p class="card-details">
+              Asked by {who}: {reason}
+            </p>
+          </li>
+        ))}
+      </ul>
+    </Section>
   );
 }
 
@@ -249,9 +275,7 @@ function Findings({ site }: { site: SiteView }) {
 
 /** `verbs` are those that the hub would accept now. */
 function SiteActions({ id, verbs: possible }: { id: string; verbs: readonly SiteVerb[] }) {
-  const isStopped = (verb: SiteVerb) =>
-    (verb === "retry" || verb === "redeploy") && fleetStatus.value?.paused != null && isLimitedFor(verb);
-  const verbs = possible.filter((verb) => mayUse(verb) && !isStopped(verb));
+  const verbs = possible.filter(mayUse);
   return (
     <>
       {verbs.map((verb) => (

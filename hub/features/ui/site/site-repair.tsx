@@ -1,3 +1,4 @@
+import type { SiteOperation } from "../../../../shared/contract/api/site.ts";
 import { openOperation, openSiteRevert } from "../parts/verb-dialog.tsx";
 import { mayUse } from "../state/person.ts";
 
@@ -12,7 +13,7 @@ interface Workload {
 
 export function RestartButton({ site, object }: { site: string; object: Workload }) {
   const { apiVersion, kind, namespace, name } = object;
-  if (apiVersion !== "apps/v1" || !RESTARTABLE.has(kind) || !mayUse("restart")) return null;
+  if (apiVersion !== "apps/v1" || !RESTARTABLE.has(kind)) return null;
   const open = () => openOperation({ site, repair: "restart", workload: `${kind}/${name}`, namespace });
   return (
     <div class="site-logs">
@@ -26,27 +27,25 @@ export function RestartButton({ site, object }: { site: string; object: Workload
 interface RepairProps {
   site: string;
   bundle: string;
-  isSuspended: boolean;
-  canSuspend: boolean;
+  operations: readonly SiteOperation[];
   /** This is the version to which the hub would send the site back, if it would accept that. */
   revertsTo: string | undefined;
 }
 
-export function RepairButtons({ site, bundle, isSuspended, canSuspend, revertsTo }: RepairProps) {
-  if (!mayUse("suspend")) return null;
+export function RepairButtons({ site, bundle, operations, revertsTo }: RepairProps) {
   return (
     <div class="site-logs">
-      {canSuspend && (
+      {operations.includes("suspend") && (
         <button type="button" class="verb" onClick={() => openOperation({ site, repair: "suspend", bundle })}>
           Suspend {bundle}
         </button>
       )}
-      {revertsTo !== undefined && !isSuspended && (
+      {revertsTo !== undefined && mayUse("revert") && (
         <button type="button" class="verb" onClick={() => openSiteRevert(site, bundle, revertsTo)}>
           Revert {bundle} here
         </button>
       )}
-      {isSuspended && (
+      {operations.includes("resume") && (
         <button type="button" class="verb" onClick={() => openOperation({ site, repair: "resume", bundle })}>
           End the suspension of {bundle}
         </button>

@@ -4,38 +4,24 @@ import { SITES_PER_PAGE } from "../../../../shared/contract/api/pages.ts";
 import { STATE_LABELS } from "../../../../shared/findings/site-state.ts";
 import { siteHref } from "../../../../shared/findings/status/links.ts";
 import { MAX_LISTED_BUNDLES } from "../../../../shared/findings/status/unusual-bundles.ts";
-import type { SiteVerb } from "../../../../shared/run-verbs.ts";
-import { formatCount, SITE_VERB } from "../../../../shared/texts/labels.ts";
-import { KnownButton } from "../parts/cards.tsx";
+import { formatCount } from "../../../../shared/texts/labels.ts";
 import { Elapsed } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
 import type { Column } from "../parts/list-table.tsx";
 import { ListTable, SitePager } from "../parts/list-table.tsx";
 import { useStillRows } from "../parts/still-list.tsx";
 import { Prose } from "../parts/summary.tsx";
-import { openSiteVerb } from "../parts/verb-dialog.tsx";
 import { pageQuery } from "../state/hub-stream.ts";
 import { mayUse } from "../state/person.ts";
 import { queryValue, setQuery } from "../state/router.ts";
+import { SiteSelection, selectedSites, toggleSite } from "./site-selection.tsx";
 
 const MAX_DIFFERENCES = 2;
-const VERBS: readonly SiteVerb[] = ["sync", "retry", "hold", "release"];
-
-interface Props {
-  table: SiteTable;
-  /** The selection may include sites of other searches and pages. */
-  selected: readonly string[];
-  setChecked(ids: readonly string[]): void;
-}
 
 /** With few bundles, each has a column. Otherwise the last column names the unusual versions. */
-export function SiteRows({ table, selected, setChecked }: Props) {
+export function SiteRows({ table }: { table: SiteTable }) {
   const bundles = table.bundles.length > MAX_LISTED_BUNDLES ? null : table.bundles;
   const [rows, update] = useStillRows(pageQuery.value, table.rows, ({ id }) => id);
-  const ids = rows.map(({ id }) => id);
-  const elsewhere = selected.filter((id) => !ids.includes(id)).length;
-  const toggle = (id: string): void =>
-    setChecked(selected.includes(id) ? selected.filter((each) => each !== id) : [...selected, id]);
   const columns: Column[] = [
     [{ title: "Site", sort: "site" }],
     [
@@ -69,34 +55,15 @@ export function SiteRows({ table, selected, setChecked }: Props) {
               <input
                 type="checkbox"
                 aria-label={`Select ${row.name}`}
-                checked={selected.includes(row.id)}
-                onChange={() => toggle(row.id)}
+                checked={selectedSites.value.includes(row.id)}
+                onChange={() => toggleSite(row.id)}
               />
             )}
           </Row>
         ))}
       </ListTable>
       {update}
-      {selected.length > 0 && (
-        <div class="selection panel" role="group" aria-label="Selected sites">
-          <b>{formatCount(selected.length, "site")}</b>
-          {elsewhere > 0 && <span class="quiet">{elsewhere} not in this list</span>}
-          {VERBS.map((verb) => (
-            <button key={verb} type="button" class="verb small" onClick={() => openSiteVerb(selected, verb)}>
-              {SITE_VERB[verb].title}
-            </button>
-          ))}
-          <KnownButton trouble={{ sites: selected, isKnown: false }} />
-          {ids.some((id) => !selected.includes(id)) && (
-            <button type="button" class="verb small" onClick={() => setChecked([...new Set([...selected, ...ids])])}>
-              Select the whole page
-            </button>
-          )}
-          <button type="button" class="verb small" onClick={() => setChecked([])}>
-            Select none
-          </button>
-        </div>
-      )}
+      <SiteSelection listed={rows.map(({ id }) => id)} />
       <SitePager {...table} size={SITES_PER_PAGE} />
     </>
   );

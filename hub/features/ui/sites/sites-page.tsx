@@ -1,4 +1,3 @@
-import { useState } from "preact/hooks";
 import type { SiteTable } from "../../../../shared/contract/api/pages.ts";
 import { SITE_ROWS } from "../../../../shared/findings/causes.ts";
 import { STATE_LABELS } from "../../../../shared/findings/site-state.ts";
@@ -12,6 +11,7 @@ import { NoSites } from "../parts/states.tsx";
 import { SITE_FILTERS, selection } from "../state/hub-stream.ts";
 import { joiningMachines } from "../state/joining.ts";
 import { hrefWith, queryValue, setQuery } from "../state/router.ts";
+import { SiteSelection } from "./site-selection.tsx";
 import { SiteRows } from "./site-table.tsx";
 
 /** The keys are the values of the parameter `offline`. */
@@ -25,7 +25,6 @@ const OFFLINE_FOR = {
 /** Lists the sites that match the filter. The filter is in the URL, and the hub applies it. */
 export function SitesPage({ table }: { table: SiteTable }) {
   const state = queryValue("is");
-  const [selected, setChecked] = useState<readonly string[]>([]);
   const waiting = joiningMachines.value.length;
   const isFiltered = SITE_FILTERS.some((name) => queryValue(name) !== null);
   const csv = (
@@ -66,12 +65,18 @@ export function SitesPage({ table }: { table: SiteTable }) {
             </button>
           );
         })}
+        {state !== null && !Object.hasOwn(STATE_LABELS, state) && (
+          <button type="button" class="chip tone-none" aria-pressed onClick={() => setFilter({ is: null })}>
+            <b>{table.total.toLocaleString("en")}</b> {state}
+          </button>
+        )}
       </div>
       {mapSites.value.length > 0 && (
         <SiteMap sites={mapSites.value} maxHeight={280} hrefOfArea={(area) => hrefWith({ area, from: null })} />
       )}
-      {table.total > 0 && <SiteRows {...{ table, selected, setChecked }} />}
+      {table.total > 0 && <SiteRows table={table} />}
       {table.total === 0 && (table.of === 0 ? <NoSites /> : <p class="empty-state">No site matches the filter.</p>)}
+      {table.total === 0 && <SiteSelection listed={[]} />}
     </div>
   );
 }

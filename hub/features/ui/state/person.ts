@@ -14,7 +14,16 @@ export const me = signal<MeView | null>(null);
 /** Whether the person may use this verb only for some bundles or sites. */
 export function isLimitedFor(verb: Permission): boolean {
   const allowing = me.value?.grants.filter(({ roles }) => isPermitted(roles, verb)) ?? [];
-  return allowing.length > 0 && allowing.every(({ bundles, sites }) => bundles !== undefined || sites !== undefined);
+  return allowing.length > 0 && allowing.every(isLimited);
+}
+
+function isLimited({ bundles, sites }: MeView["grants"][number]): boolean {
+  return bundles !== undefined || sites !== undefined;
+}
+
+/** Whatever lies outside such a role looks to the person as if it did not exist. */
+export function seesOnlyPart(): boolean {
+  return me.value?.grants.every(isLimited) === true && me.value.name !== null;
 }
 
 /** A visitor may try every verb, because its dialog asks for a token. */
