@@ -344,6 +344,7 @@ texts:
   - forecast-text.ts
   - freeze-text.ts
   - gate-text.ts
+  - lane-text.ts
   - source-revert.ts
   - kept-objects.ts
   - labels.ts
