@@ -5,7 +5,7 @@ import { AppError, allErrorsIn } from "../../../shared/errors.ts";
 import { kindAndNameOf } from "../../../shared/kubernetes/kube-object.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
 import { type BundleFolder, filesBelow } from "../../git/repository.ts";
-import { gitTextOrNull } from "../../git/run-git.ts";
+import { gitTextOrNull, runGit } from "../../git/run-git.ts";
 import type { BundleSource } from "../bundle-source.ts";
 import { LOCKED_GIT } from "../content/git-source.ts";
 import { LOCKED_CHARTS } from "../content/locked-chart.ts";
@@ -95,8 +95,7 @@ function commitAdvice(path: string): string {
 async function ignoredFiles(bundle: BundleFolder): Promise<Rules> {
   const { folder, path } = bundle;
   const paths = await sourcePaths(bundle);
-  // This fails in a repository without a work tree, which has no ignored files either.
-  const listed = await gitTextOrNull(folder, [
+  const listed = await runGit(folder, [
     "ls-files",
     "-z",
     "--others",
@@ -106,7 +105,8 @@ async function ignoredFiles(bundle: BundleFolder): Promise<Rules> {
     ...paths,
   ]);
   const copies = [LOCKED_GIT, LOCKED_CHARTS].map((name) => `${path}/${name}/`);
-  const ignored = (listed ?? "")
+  const ignored = listed
+    .toString()
     .split("\0")
     .filter((file) => file !== "" && !LITTER.test(file) && !copies.some((copy) => file.startsWith(copy)));
   if (ignored.length === 0) return new Map();

@@ -65,6 +65,10 @@ export class Oracle {
   readonly #harms = new Map<string, Harm>();
   /** No version was published since a person has accepted these harms. */
   readonly #unused = new Set<string>();
+  /** These harms have left the folder, and only such an unused name covers their return. */
+  readonly #alike = new Set<string>();
+  /** The unused names accept these stopped versions, with whichever of their changes come next. */
+  readonly #acceptedStops = new Set<string>();
   readonly #crashes = new Set<string>();
   /** Has, by rollout, the marks that people have stopped there. */
   readonly #stopped = new Map<string, Set<string>>();
@@ -115,12 +119,15 @@ export class Oracle {
   accepted(names: readonly string[], refused: readonly string[]): void {
     const marks = [...refused, ...this.folder];
     const kinds = new Set(names.map((name) => name.split(":")[0]));
+    const settings = marks.map((mark) => this.#harms.get(mark)?.setting);
     for (const [mark, harm] of this.#harms) {
-      if (!marks.includes(mark) || !kinds.has(CERTAIN_HARMS[harm.setting])) continue;
+      if (!settings.includes(harm.setting) || !kinds.has(CERTAIN_HARMS[harm.setting])) continue;
+      if (!marks.includes(mark) && !harm.isAccepted) this.#alike.add(mark);
       harm.isAccepted = true;
       this.#unused.add(mark);
     }
     if (kinds.has("reverted")) this.#release(marks);
+    for (const name of names) if (name.startsWith("reverted:")) this.#acceptedStops.add(name.split(":")[1] ?? "");
   }
 
   /** A person has resumed or approved a run of the version, or has rolled back to it. */
@@ -153,7 +160,7 @@ export class Oracle {
   see(scene: Scene): void {
     const before = this.scene;
     this.scene = scene;
-    if (scene.versions.length > before.versions.length) this.#unused.clear();
+    if (scene.versions.length > before.versions.length) this.#useNames();
     for (const version of scene.versions) this.#contents.getOrInsert(version, this.folder);
     for (const rollout of scene.rollouts) this.#seeRollout(rollout, this.rollout(rollout.name, before));
     for (const [index, { id, rollout, ran }] of scene.sites.entries()) {
@@ -164,6 +171,17 @@ export class Oracle {
         had = has.some((mark) => this.#crashes.has(mark)) ? [...had, ...has] : has;
       }
     }
+  }
+
+  #useNames(): void {
+    for (const [mark, harm] of this.#harms) {
+      if (this.#alike.has(mark) && !this.folder.includes(mark)) harm.isAccepted = false;
+    }
+    for (const version of this.#acceptedStops)
+      this.#release(this.contentOf(version).filter((mark) => this.folder.includes(mark)));
+    this.#acceptedStops.clear();
+    this.#alike.clear();
+    this.#unused.clear();
   }
 
   #seeRollout({ name, version, text, run }: SeenRollout, before: SeenRollout): void {
@@ -226,9 +244,9 @@ export class Oracle {
         else this.#keptAtAbort.delete(id);
       }
       const kept = contents.flat().filter((mark) => !isAborted || contents.every((each) => each.includes(mark)));
-      // An abort leaves what has completed alone, although a late site may still lack it.
+      // The stop of an unfinished run leaves what has completed alone, although sites may lack it.
       const proven = [...this.#completed].filter((each) => each !== version && !this.#stoppedVersions.has(each));
-      if (isAborted) kept.push(...proven.flatMap((each) => this.contentOf(each)));
+      if (named === version && phase !== "completed") kept.push(...proven.flatMap((each) => this.contentOf(each)));
       // An older mark is one that the stopped version had only restored.
       const newest = Math.max(0, ...kept.map(numberOf));
       // A file that follows a revert at the hub does not stop again what people have accepted since.
@@ -241,7 +259,9 @@ export class Oracle {
       const passed = this.scene.versions.slice(this.scene.versions.indexOf(version));
       const isKept = (each: string): boolean => contents.every((marks) => marks.join() === this.contentOf(each).join());
       const back = passed.findIndex((each, index) => index > 0 && isKept(each));
-      const count = isAborted ? 1 : back === -1 ? passed.length : back;
+      // A revert stops only one version too, if no completed one is left to which it could return.
+      const stopsOne = isAborted || (named === version && proven.length === 0);
+      const count = stopsOne ? 1 : back === -1 ? passed.length : back;
       for (const each of passed.slice(0, count)) this.#stoppedVersions.add(each);
     }
   }
