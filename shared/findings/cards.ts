@@ -14,6 +14,7 @@ export interface Card extends Pick<FindingView, "cause" | "bundle" | "rollout" |
   severity: Severity;
   findings: readonly FindingView[];
   title: string;
+  shortTitle?: string | undefined;
   /** Continues the title after a comma. */
   because?: string | undefined;
   /** Lists the sites of this group, without those of the groups that it explains. */
@@ -100,15 +101,16 @@ export function cardOf(findings: readonly FindingView[], context: CardContext): 
   };
 }
 
-type Text = Pick<Card, "title" | "because" | "lines" | "linesNameSites" | "next" | "steps">;
+type Text = Pick<Card, "title" | "shortTitle" | "because" | "lines" | "linesNameSites" | "next" | "steps">;
 
 function fleetText(findings: readonly Found<unknown>[], { explains, fleet, now }: CardContext): Text {
   const texts = findings.map((finding) => fleetRowOf(finding as FindingView).text(finding, fleet, now));
-  const { title = "", because, brief, next, steps = [] } = texts[0] ?? {};
+  const { title = "", shortTitle, because, brief, next, steps = [] } = texts[0] ?? {};
   const listed = new Set(explains.flatMap(({ sites }) => sites));
-  if (brief?.sites.every((site) => listed.has(site))) return { title, because, lines: [], next: brief.next, steps };
+  const heading = { title, shortTitle, because };
+  if (brief?.sites.every((site) => listed.has(site))) return { ...heading, lines: [], next: brief.next, steps };
   const lines = texts.flatMap((text) => text.lines ?? []).slice(0, 2 * MAX_LINES);
-  return { title, because, lines: lines.map((line) => withLocalTimes(line, now)), next, steps };
+  return { ...heading, lines: lines.map((line) => withLocalTimes(line, now)), next, steps };
 }
 
 function siteText(

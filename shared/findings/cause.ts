@@ -86,6 +86,8 @@ export type Overview = Pick<FleetView, "runs" | "rollouts" | "crashes"> &
 export interface FleetText {
   /** This is short enough for the first line of the status. */
   title: string;
+  /** Is set if the title names the rollout of a run, and says the same without it. */
+  shortTitle?: string | undefined;
   /** Continues the title after a comma. */
   because?: string | undefined;
   lines?: string[];

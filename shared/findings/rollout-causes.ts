@@ -35,8 +35,12 @@ function runRow(
         runs.some(
           (each) => each.digest === run.digest && !each.recordsOnly && ["preparing", "rolling"].includes(each.phase),
         );
-      const title = `${subjectOf(run)} ${state}${hasSeveral ? ` in rollout ${run.rollout}` : ""}${goesOn ? " but goes on in another rollout" : ""}`;
-      return { title, lines: [run.words], next: run.next, ...more(run) };
+      const start = `${subjectOf(run)} ${state}`;
+      const end = goesOn ? " but goes on in another rollout" : "";
+      const titles = hasSeveral
+        ? { title: `${start} in rollout ${run.rollout}${end}`, shortTitle: `${start}${end}` }
+        : { title: `${start}${end}` };
+      return { ...titles, lines: [run.words], next: run.next, ...more(run) };
     },
   };
 }

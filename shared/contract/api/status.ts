@@ -23,6 +23,8 @@ const statement = z.object({
   /** All sites of the entry have this label, such as `region=north`. */
   label: z.optional(z.string()),
   title: z.string(),
+  /** Is set if the title names the rollout of a run, and says the same without it. */
+  shortTitle: z.optional(z.string()),
   /** Continues the title after a comma. */
   because: z.optional(z.string()),
   lines: z.array(z.string()),

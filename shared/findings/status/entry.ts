@@ -68,9 +68,9 @@ export function siteEntry(
 }
 
 function statementOf(card: Card): Statement {
-  const { key, cause, severity, bundle, rollout, run, title, because, lines, linesNameSites } = card;
+  const { key, cause, severity, bundle, rollout, run, title, shortTitle, because, lines, linesNameSites } = card;
   const sites = { count: card.sites.length, first: card.sites.slice(0, FIRST_SITES) };
-  return { key, cause, severity, bundle, rollout, run, title, because, lines, linesNameSites, sites };
+  return { key, cause, severity, bundle, rollout, run, title, shortTitle, because, lines, linesNameSites, sites };
 }
 
 function stepOf(step: Step, { runs }: Overview): StatusEntry["steps"] {

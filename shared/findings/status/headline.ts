@@ -79,13 +79,7 @@ function ageOf(entries: readonly StatusEntry[], now: number): string | undefined
 
 /** A version that is paused in several rollouts is named once. Its cards name the rollouts. */
 function titlesOf(entries: readonly Statement[]): string[] {
-  return [
-    ...new Set(
-      entries.map(({ title, run, rollout }) =>
-        run === undefined ? title : title.replace(` in rollout ${rollout}`, ""),
-      ),
-    ),
-  ];
+  return [...new Set(entries.map(({ title, shortTitle }) => shortTitle ?? title))];
 }
 
 /**
