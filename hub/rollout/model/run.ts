@@ -67,6 +67,8 @@ export interface Run extends Order, Interventions {
   sites: ProgressMap;
   /** Summarizes these facts for people. The phase is stored because it records when it started. */
   phase: Phase;
+  /** During a pause, this is the phase that the pause has interrupted. */
+  phaseBeforePause?: Phase;
   milestones?: Milestones;
 }
 

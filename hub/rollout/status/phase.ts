@@ -6,14 +6,27 @@ import { blamesVersion, describePause, isPause, rowOf } from "./reasons.ts";
 /** Returns the run with the phase of this outlook, or the same object if it has that phase. */
 export function withPhase(run: Run, outlook: RunOutlook, now: number): Run {
   const phase = phaseOf(run, outlook, now);
-  if (equalJson(identityOf(run.phase), identityOf(phase))) return run;
+  if (isSamePhase(run.phase, phase)) return run;
+  const { phaseBeforePause: before = run.phase, ...rest } = run;
+  const next: Run =
+    phase.kind === "paused"
+      ? { ...rest, phase, phaseBeforePause: before }
+      : { ...rest, phase: isSamePhase(before, phase) && lastsDuringPause(phase, outlook) ? before : phase };
   const reached = milestoneOf(phase);
   const isFirst = reached !== null && run.milestones?.[reached] === undefined;
-  return { ...run, phase, ...(isFirst && { milestones: { ...run.milestones, [reached]: now } }) };
+  return isFirst ? { ...next, milestones: { ...run.milestones, [reached]: now } } : next;
+}
+
+/**
+ * A pause stops the updates of sites, so they begin again afterwards. But a soak goes on, and so
+ * does the wait for an approval or for offline sites.
+ */
+function lastsDuringPause(phase: Phase, { heldBy: [first] }: RunOutlook): boolean {
+  return phase.kind === "rolling" ? phase.step !== "opening" : first?.kind === "takeovers";
 }
 
 function phaseOf(run: Run, { heldBy: [first], siteSummary }: RunOutlook, now: number): Phase {
-  const { stage, phase, superseded, revert } = run;
+  const { stage, superseded, revert } = run;
   if (run.abort !== undefined)
     return { kind: "aborted", who: run.abort.who, reason: run.abort.reason, at: run.abort.at };
   if (superseded !== undefined && siteSummary.completion === undefined)
@@ -30,8 +43,13 @@ function phaseOf(run: Run, { heldBy: [first], siteSummary }: RunOutlook, now: nu
   if (wave === null) return { kind: "preparing", since: now };
   const row = first && rowOf(first);
   const step = row && "step" in row ? row.step : "gating";
-  const lastStep = phase.kind === "rolling" && phase.wave === wave ? phase.step : "opening";
+  const last = run.phaseBeforePause ?? run.phase;
+  const lastStep = last.kind === "rolling" && last.wave === wave ? last.step : "opening";
   return { kind: "rolling", wave, step: step ?? lastStep, since: now };
+}
+
+function isSamePhase(one: Phase, other: Phase): boolean {
+  return equalJson(identityOf(one), identityOf(other));
 }
 
 /**

@@ -168,3 +168,54 @@ test("an approval keeps its entry and its age while a restarted hub waits for it
   await lab.pass(60);
   expect(lab.site("s-2").version("pos")).toBe("1.1.0");
 });
+
+const APPROVED = { waves: [{ name: "lab", sites: { ring: "lab" }, approve: 1 }, { name: "rest" }] };
+const BY_BOB = { who: "bob", reason: "a drill" } as const;
+
+test.each<[string, (lab: ShopLab, verb: "pause" | "resume") => Promise<unknown>]>([
+  ["its run", (lab, verb) => lab.ask(verb, "pos-2")],
+  ["the fleet", (lab, verb) => lab.hub.actOnFleet({ verb, ...BY_BOB })],
+])("an approval keeps its age after a pause of %s, also if the hub restarts meanwhile", async (_, act) => {
+  const lab = await watchedLab();
+  await lab.release("1.1.0", APPROVED);
+  const waitingSince = () => lab.metric('rollout_waiting_since_timestamp_seconds{rollout="pos",reason="approval"}');
+  const since = waitingSince();
+  await restart(lab, 3 * DAY_MS);
+  await act(lab, "pause");
+  await wait(lab, 3);
+  expect(await status(lab)).toMatch(/paused.* \(for 3 min\)/);
+  await restart(lab, 0);
+  await act(lab, "resume");
+  await lab.pass(8);
+  expect(await status(lab)).toContain("! pos 1.1.0 needs an approval (for 3 d)");
+  expect([typeof since, waitingSince()]).toEqual(["number", since]);
+});
+
+test("the approval of the next wave has its own age after a pause", async () => {
+  const lab = await watchedLab();
+  const early = { name: "early", take: 1, approve: 1 };
+  await lab.release("1.1.0", { waves: [APPROVED.waves[0], early, { name: "rest" }] });
+  await restart(lab, 3 * DAY_MS);
+  await lab.ask("pause", "pos-2");
+  await lab.ask("resume", "pos-2");
+  await lab.hub.act({ run: "pos-2", verb: "approve", wave: "lab", ...BY_BOB });
+  await lab.pass(15);
+  await wait(lab, 2);
+  expect(await status(lab)).toContain("! pos 1.1.0 needs an approval (for 2 min)");
+});
+
+test("a soak keeps its start after a pause, but updates begin again", async () => {
+  const lab = await watchedLab();
+  const keepsStart = async (): Promise<boolean> => {
+    const since = lab.view("pos-2")?.since;
+    await lab.ask("pause", "pos-2");
+    await lab.ask("resume", "pos-2");
+    return lab.view("pos-2")?.since === since;
+  };
+  lab.site("s-1").applies = true;
+  await lab.release("1.1.0", SOAKING);
+  expect(await keepsStart()).toBe(false);
+  lab.site("s-1").applies = false;
+  await lab.pass(8);
+  expect(await keepsStart()).toBe(true);
+});
