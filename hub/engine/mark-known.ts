@@ -32,8 +32,10 @@ export function planMarks(command: KnownCommand, state: EngineState, now: number
     const known = new Map(activeMarks(site, now).map((mark) => [causeKey(mark), mark]));
     for (const { site: _id, ...mark } of own) {
       const key = causeKey(mark);
+      const before = known.get(key);
+      const subjects = [...new Set([...(before?.subjects ?? []), ...(mark.subjects ?? [])])];
       if (until === null) known.delete(key);
-      else known.set(key, { ...mark, who, reason, at: known.get(key)?.at ?? now, until });
+      else known.set(key, { ...mark, subjects, who, reason, at: before?.at ?? now, until });
     }
     return { ...site, known: known.size === 0 ? undefined : [...known.values()] };
   });

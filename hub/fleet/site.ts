@@ -105,6 +105,8 @@ export interface EarlierValues {
 export interface KnownMark {
   cause: string;
   bundle?: string | undefined;
+  /** The mark covers only these objects, versions or nodes. Without any, it covers all. */
+  subjects?: readonly string[];
   who: string;
   reason: string;
   /** A mark that is extended keeps the time at which it was first set. */

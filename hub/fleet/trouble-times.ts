@@ -3,8 +3,10 @@ import type { Span } from "./site.ts";
 /** Holds what the hub saw at its last look at all sites. All times are in ms. */
 export interface TroubleTimes {
   at: number;
-  /** The keys are site ids, and then causes with their subjects. */
+  /** The keys are site ids, and then causes with their bundles. */
   causes: Readonly<Record<string, Readonly<Record<string, CauseTimes>>>>;
+  /** Has the same keys, and names the objects, versions or nodes that a cause was last about. */
+  subjects?: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>>;
   /**
    * Has `offlineSince` of each site that was offline. The end of a connection is not stored with
    * its site, so the next hub restores it from here.

@@ -68,7 +68,7 @@ export interface SiteCommand {
 
 /** Marks trouble as known until a time in ms. With null, it removes these marks. */
 export interface KnownCommand {
-  marks: readonly { site: string; cause: string; bundle?: string | undefined }[];
+  marks: readonly { site: string; cause: string; bundle?: string | undefined; subjects?: readonly string[] }[];
   until: number | null;
   who: string;
   reason: string;

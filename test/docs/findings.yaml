@@ -22,7 +22,8 @@ intro: |
     The headline names what is new, or else what is old, and is then not red. With more than five
     entries, old trouble at sites shrinks to one line, unless it has a deadline.
   - **Age.** The hub notes once a minute when it first saw a cause at a site. A restart of the hub,
-    silence, an update, or a recovery of less than an hour keeps that time.
+    silence, an update, or a recovery of less than an hour keeps that time. If another object or node
+    fails after the recovery, the trouble is new.
   - **Silence.** An offline site becomes a warning after [`alerts.offline`](hub.md#alerts), and is
     then no longer listed as behind. As for the alert, the time when the hub was down does not count.
     A site that was *last seen unhealthy* stays a fault.
@@ -50,7 +51,9 @@ intro: |
   ## Known trouble
 
   `skerry site mark-known` marks the causes that sites have now, for at most a year. A mark belongs to
-  one site, cause and bundle, even if the trouble comes and goes.
+  one site, cause and bundle, even if the trouble comes and goes. It covers only the object, version
+  or nodes that the trouble was about, so it hides neither the failure of another workload nor that
+  of the next version. To add these to the mark, run the command again.
 
   - The trouble becomes a notice among the older entries, and sends no new alert. It stays in the
     counts, and in all metrics but `sites_past_limit`.

@@ -17,7 +17,7 @@ import {
 import { ownValue } from "../../../shared/own-value.ts";
 import { severityOf } from "../../store/alert-state.ts";
 import { TOGETHER_MS } from "../../views/findings/incidents.ts";
-import { activeMarks, markOf } from "../../views/findings/known-trouble.ts";
+import { markOf } from "../../views/findings/known-trouble.ts";
 import { isSilence } from "../../views/findings/state-detectors.ts";
 import { causeOfKey, isFault, troubleKey } from "../../views/findings/trouble-ages.ts";
 import { statusSource } from "../../views/fleet/status-view.ts";
@@ -98,7 +98,7 @@ export function problemsOf(snapshot: Snapshot, refusals: Refusals, times: AlertT
     return [
       ...present.map((finding) => ({ ...finding, key: troubleKey(finding) })),
       ...noted.filter((each) => isFault(each) && kindOf(each) === kind),
-    ].map((each) => ({ key: each.key, isKnown: markOf(each, activeMarks(site, now)) !== undefined }));
+    ].map((each) => ({ key: each.key, isKnown: markOf(each, site, now) !== undefined }));
   };
   return {
     list: [

@@ -17,8 +17,9 @@ import { causeKey } from "./faults.ts";
 import { activeMarks } from "./known-trouble.ts";
 import { siteFindings } from "./site-findings.ts";
 import { causeOfKey, isFault } from "./trouble-ages.ts";
+import { subjectsOf } from "./trouble-subjects.ts";
 
-type Cause = Pick<KnownCommand["marks"][number], "cause" | "bundle">;
+type Cause = Pick<KnownCommand["marks"][number], "cause" | "bundle" | "subjects">;
 
 /**
  * Returns the marks that a request sets or removes. Each mark names one cause at one site, so that
@@ -46,7 +47,10 @@ export function selectMarks(request: KnownRequest, snapshot: Snapshot): KnownCom
     const wanted = all.filter(
       (each) => (cause ?? each.cause) === each.cause && (bundle ?? each.bundle) === each.bundle,
     );
-    return [...new Set(wanted.map(causeKey))].map((key) => ({ site, ...causeOfKey(key) }));
+    return Array.from(Map.groupBy(wanted, causeKey), ([key, same]) => {
+      const subjects = same.flatMap((each) => each.subjects ?? []);
+      return { site, ...causeOfKey(key), subjects };
+    });
   });
   if (marks.length > 0) return marks;
   throw new AppError(
@@ -61,14 +65,15 @@ export function selectMarks(request: KnownRequest, snapshot: Snapshot): KnownCom
 /** Trouble may come and go, so a site that is named need not have it at this moment. */
 function troubleAt(member: FleetMember, { sites, cause }: KnownRequest, context: FleetContext): Cause[] {
   const found = siteFindings(member, context);
-  const present =
+  const findings =
     cause === undefined
       ? ownFindings(found).filter((each) => each.cause === "offline" || needsPerson({ severity: shownSeverity(each) }))
       : found.findings;
+  const present = findings.map((finding) => ({ ...finding, subjects: subjectsOf(finding, member.site) }));
   if (sites === undefined) return present;
   // The noted causes are those of all bundles, and the person may see only some of them.
   const recent = Object.keys(ownValue(context.trouble?.causes, member.id) ?? {})
-    .map(causeOfKey)
+    .map((key) => ({ ...causeOfKey(key), subjects: ownValue(context.trouble?.subjects, member.id)?.[key] ?? [] }))
     .filter((each) => isFault(each) && (each.bundle === undefined || Object.hasOwn(member.assigned, each.bundle)));
   return [...present, ...recent, ...activeMarks(member.site, context.now), ...(cause === "offline" ? [{ cause }] : [])];
 }

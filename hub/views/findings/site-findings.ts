@@ -10,7 +10,7 @@ import type { FleetMember } from "../../fleet/site.ts";
 import { FAILURES } from "../../rollout/model/site-progress.ts";
 import { connectionOf, reportValidMs } from "../sites/connection.ts";
 import type { FleetContext, SiteFacts } from "./detector.ts";
-import { activeMarks, withMark } from "./known-trouble.ts";
+import { withMark } from "./known-trouble.ts";
 import { notableBundles } from "./notable-bundles.ts";
 import { REMARK_DETECTORS } from "./remark-detectors.ts";
 import { STATE_DETECTORS } from "./state-detectors.ts";
@@ -44,8 +44,8 @@ export function siteFindings(member: FleetMember, context: FleetContext): SiteFi
         explainedBy: finding.explainedBy ?? stoppedRun(finding, site),
       });
   }
-  const marks = activeMarks(member.site, now);
-  for (const [index, finding] of findings.entries()) findings[index] = withMark(withUpdateLimit(finding, site), marks);
+  for (const [index, finding] of findings.entries())
+    findings[index] = withMark(withUpdateLimit(finding, site), member.site, now);
   const state = stateOf(findings, (report?.body.items.length ?? 0) > 0);
   return { findings, state, connection, isStale };
 }

@@ -13,11 +13,12 @@ import type { FleetMember, Site } from "../../fleet/site.ts";
 import { offlineSince, unhealthySince } from "../../fleet/trouble-record.ts";
 import type { CauseTimes, TroubleTimes } from "../../fleet/trouble-times.ts";
 import type { SiteFacts } from "./detector.ts";
-import { activeMarks, markOf } from "./known-trouble.ts";
+import { markOf } from "./known-trouble.ts";
 import { isSilence } from "./state-detectors.ts";
+import { isSameTrouble, subjectsOf } from "./trouble-subjects.ts";
 import { usualSilence } from "./usual-silence.ts";
 
-/** Trouble that returns within this time is the same trouble. */
+/** Trouble that returns within this time, and with the same subjects, is the same trouble. */
 const RECOVERY_MS = 3_600_000;
 
 /** These are the steps of one update, so they share one time. */
@@ -69,8 +70,16 @@ export function causeOfKey(key: string): { cause: string; bundle: string | undef
 }
 
 function firstSeen(finding: Finding, { member, context }: SiteFacts): number | undefined {
-  const [since] = ownValue(context.trouble?.causes, member.id)?.[troubleKey(finding)] ?? [];
+  const [since] = notedTimes(finding, member.site, context.trouble) ?? [];
   return since === undefined ? undefined : Math.min(since, context.now);
+}
+
+/** Returns undefined if the noted trouble has ended, and the finding is about something else. */
+function notedTimes(finding: Finding, site: Site, noted: TroubleTimes | undefined): CauseTimes | undefined {
+  const key = troubleKey(finding);
+  const times = ownValue(noted?.causes, site.id)?.[key];
+  if (times?.[1] == null) return times;
+  return isSameTrouble(subjectsOf(finding, site), ownValue(noted?.subjects, site.id)?.[key]) ? times : undefined;
 }
 
 function silenceOf(facts: SiteFacts): Silence {
@@ -83,7 +92,7 @@ function silenceOf(facts: SiteFacts): Silence {
   const unhealthy = notable
     .filter(isUnhealthy)
     .map(({ bundle }) => bundle)
-    .filter((bundle) => markOf({ cause: "unhealthy", bundle }, activeMarks(site, now)) === undefined);
+    .filter((bundle) => markOf({ cause: "unhealthy", bundle }, site, now) === undefined);
   const times = unhealthy.map(
     (bundle) => firstSeen({ cause: "unhealthy", bundle }, facts) ?? unhealthySince(site, bundle) ?? site.heardAt,
   );
@@ -109,24 +118,45 @@ export function nextTimes(
   now: number,
 ): TroubleTimes {
   const causes: Record<string, Record<string, CauseTimes>> = {};
+  const subjects: Record<string, Record<string, readonly string[]>> = {};
   const silences: Record<string, number> = {};
   for (const member of members) {
     const [{ id, site }, findings] = [member, findingsOf(member)];
     if (findings.some(({ cause }) => cause === "offline")) silences[id] = offlineSince(site);
-    const times = nextCauses(ownValue(last.causes, id) ?? {}, findings, site, now);
+    const times = nextCauses(last, findings, site, now);
     if (Object.keys(times).length > 0) causes[id] = times;
+    const about = nextSubjects(Object.keys(times), last, findings, site);
+    if (Object.keys(about).length > 0) subjects[id] = about;
   }
   const goesOn = ([id]: [string, number]): boolean => ownValue(silences, id) === ownValue(last.silences, id);
   const usualEnds = Object.fromEntries(Object.entries(last.usualEnds ?? {}).filter(goesOn));
-  return { at: now, causes, silences, usualEnds };
+  return { at: now, causes, subjects, silences, usualEnds };
+}
+
+/** Trouble keeps its subjects while it is hidden, and for as long as it may return. */
+function nextSubjects(
+  keys: readonly string[],
+  noted: TroubleTimes,
+  findings: readonly Finding[],
+  site: Site,
+): Record<string, readonly string[]> {
+  const next: Record<string, readonly string[]> = {};
+  for (const key of keys) {
+    const present = findings.flatMap((finding) => (troubleKey(finding) === key ? subjectsOf(finding, site) : []));
+    const subjects = present.length > 0 ? present : ownValue(noted.subjects, site.id)?.[key];
+    if (subjects !== undefined) next[key] = subjects;
+  }
+  return next;
 }
 
 function nextCauses(
-  last: Readonly<Record<string, CauseTimes>>,
+  noted: TroubleTimes,
   findings: readonly Finding[],
-  { report, heardAt }: Site,
+  site: Site,
   now: number,
 ): Record<string, CauseTimes> {
+  const { id, report, heardAt } = site;
+  const last = ownValue(noted.causes, id) ?? {};
   const isSilent = findings.some(isSilence);
   const next: Record<string, CauseTimes> = {};
   for (const [key, times] of Object.entries(last)) {
@@ -146,7 +176,8 @@ function nextCauses(
     // already.
     if (finding.cause === "behind-offline" || UPDATES.has(finding.cause)) continue;
     const key = troubleKey(finding);
-    const [since = startOf(finding, report, now), endedAt, hasReturned] = (next[key] && last[key]) ?? [];
+    const earlier = next[key] && notedTimes(finding, site, noted);
+    const [since = startOf(finding, report, now), endedAt, hasReturned] = earlier ?? [];
     next[key] = endedAt != null || hasReturned ? [Math.min(since, now), null, true] : [Math.min(since, now)];
   }
   return next;

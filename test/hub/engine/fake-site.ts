@@ -15,7 +15,7 @@ import {
   topicOf,
 } from "../../../shared/contract/messages/protocol.ts";
 import { type TrustMessage, trustMessage } from "../../../shared/contract/messages/relayed-documents.ts";
-import type { PreparedRevision, ReportItem } from "../../../shared/contract/messages/report.ts";
+import type { PreparedRevision, Report, ReportItem } from "../../../shared/contract/messages/report.ts";
 import type { ReportedSuspension } from "../../../shared/contract/messages/suspension.ts";
 import { encodeFrame, openFrame, openUnsigned } from "../../../shared/crypto/signed-message.ts";
 import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
@@ -74,6 +74,10 @@ export class FakeSite {
   crashesOf: (item: ReportItem) => ReportItem["crashes"] = () => undefined;
   /** Says by bundle what is wrong with the version that runs. */
   readonly unhealthy = new Map<string, string>();
+  /** Names the object that is not healthy, in each bundle of `unhealthy`. */
+  brokenObject: string | undefined;
+  /** Says why the agent cannot work. */
+  problem: Report["problem"];
   /** The time in its reports is ahead of the hub's clock by this much. */
   clockAheadMs = 0;
   /** It neither receives nor sends anything. */
@@ -176,9 +180,15 @@ export class FakeSite {
       const crashes = this.crashesOf(item);
       const waitingOn = this.unhealthy.get(item.bundle);
       const fault = waitingOn && { waitingOn, healthyFor: 0, objects: { total: 1, healthy: 0, drifted: 0 } };
-      return { ...item, ...fault, ...(crashes && { crashes }) };
+      const unhealthy = waitingOn && this.brokenObject;
+      return { ...item, ...fault, ...(unhealthy && { unhealthy }), ...(crashes && { crashes }) };
     });
-    return this.say("up/report", { number: this.number, ...report, items });
+    return this.say("up/report", {
+      number: this.number,
+      ...report,
+      items,
+      ...(this.problem && { problem: this.problem }),
+    });
   }
 
   event(...events: SiteEvent[]): Promise<void> {
