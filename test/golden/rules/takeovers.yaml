@@ -2,6 +2,8 @@
 
 - given: a opens, b opens, north names v1 guarded, a would change 0 values, b would change 1 value
   rules:
+    - rule: A site whose dry run needs an approval is not said to be updating
+      expect: { b is behind: deferred }
     - rule: Only a site where nothing would change is taken over by itself
       expect: { a gets: v1, b gets: nothing, b is: deferred, north allows: pause approve promote skip revert abort }
     - rule: A site keeps its assignment when it stops reporting its dry run

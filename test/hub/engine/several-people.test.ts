@@ -90,6 +90,34 @@ describe("a resume of the fleet", () => {
     expect(lab.fleet().freezes).toHaveLength(1);
   });
 
+  test("cancels only the freezes that the person saw", async () => {
+    const lab = await soaking();
+    const from = lab.clock.now() + 3_600_000;
+    const dates = { from, until: from + 3_600_000 };
+    await lab.hub.actOnFleet({ verb: "pause", ...FIRST, ...dates });
+    await lab.hub.actOnFleet({ verb: "pause", ...GRACE, ...dates });
+    const cancel = { verb: "resume", ...ADA, freeze: from } as const;
+    await expect(lab.hub.actOnFleet({ ...cancel, pauses: [FIRST] })).rejects.toThrow(
+      /since you looked.*by grace: do not resume/,
+    );
+    expect(lab.fleet().freezes).toMatchObject([FIRST, GRACE]);
+
+    const { cancelled } = await lab.hub.actOnFleet({ ...cancel, pauses: [FIRST, GRACE] });
+    expect(cancelled).toMatchObject([FIRST, GRACE]);
+    expect(lab.fleet().freezes).toEqual([]);
+  });
+
+  test("does not cancel a freeze in place of one that somebody else has cancelled", async () => {
+    const lab = await soaking();
+    const from = lab.clock.now() + 3_600_000;
+    await lab.hub.actOnFleet({ verb: "pause", ...FIRST, from, until: from + 3_600_000 });
+    await lab.hub.actOnFleet({ verb: "resume", who: "kim", reason: "moved", freeze: from });
+    await lab.hub.actOnFleet({ verb: "pause", ...GRACE, from: from - 60_000, until: from + 60_000 });
+    const cancel = { verb: "resume", ...ADA, freeze: from, pauses: [FIRST] } as const;
+    await expect(lab.hub.actOnFleet(cancel)).rejects.toMatchObject(OUTDATED);
+    expect(lab.fleet().freezes).toMatchObject([GRACE]);
+  });
+
   test("with another id is a new request, although it has the same reason", async () => {
     const lab = await soaking();
     for (const id of ["a", "b"]) {
