@@ -10,24 +10,33 @@ const ARGS = [
   "--disable-background-networking",
   "--disable-component-update",
   "--disable-sync",
-  // Keeps the browser's own services from reaching other machines.
-  "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+  // The hubs and proxies of tests sign their own certificates.
+  "--ignore-certificate-errors",
 ];
 
 /** Without these, Chromium connects to the buses of the desktop. */
 const NO_DBUS = { DBUS_SESSION_BUS_ADDRESS: "disabled:", DBUS_SYSTEM_BUS_ADDRESS: "disabled:" };
 
-/**
- * The system's Chromium, or the one that SKERRY_CHROMIUM names. Throws `config` where there is
- * none.
- */
-export async function startChromium(): Promise<Browser> {
-  const executablePath = process.env["SKERRY_CHROMIUM"] ?? "/usr/bin/chromium";
-  if (!existsSync(executablePath)) {
+export const CHROMIUM: string = process.env["SKERRY_CHROMIUM"] ?? "/usr/bin/chromium";
+
+interface ChromiumOptions {
+  /** This script starts Chromium with its arguments. */
+  program?: string;
+  /** Maps host names to addresses. The browser reaches no other host than these and 127.0.0.1. */
+  hosts?: Readonly<Record<string, string>>;
+}
+
+/** Throws `config` where there is no Chromium. */
+export async function startChromium({ program = CHROMIUM, hosts = {} }: ChromiumOptions = {}): Promise<Browser> {
+  if (!existsSync(CHROMIUM)) {
     throw new AppError("config", "there is no Chromium", {
-      where: executablePath,
+      where: CHROMIUM,
       fix: "apt-get install chromium, or name another one in SKERRY_CHROMIUM",
     });
   }
-  return chromium.launch({ executablePath, args: ARGS, env: { ...process.env, ...NO_DBUS } });
+  // The last rules keep the browser's own services from reaching other machines.
+  const known = Object.entries(hosts).map(([name, address]) => `MAP ${name} ${address}`);
+  const rules = [...known, "MAP * ~NOTFOUND", "EXCLUDE 127.0.0.1"];
+  const args = [...ARGS, `--host-resolver-rules=${rules.join(", ")}`];
+  return chromium.launch({ executablePath: program, args, env: { ...process.env, ...NO_DBUS } });
 }

@@ -2,7 +2,7 @@ import { strict as assert } from "node:assert";
 import type { SiteObjects } from "../../shared/contract/messages/site-objects.ts";
 import { axeViolations } from "./axe.ts";
 import type { Check } from "./check.ts";
-import { rolling } from "./scenes.ts";
+import { calm, memberFor, rolling } from "./scenes.ts";
 
 export const MARKUP = "<img src=x onerror=\"document.title='broken'\">";
 export const OBJECTS: SiteObjects = [
@@ -78,6 +78,40 @@ export const OBJECTS_CHECKS: readonly Check[] = [
           await stage.shot(page, `site-objects-${width}-${colorScheme}`);
         }
       }
+    },
+  },
+  {
+    what: "the objects of a site follow its link and its events, and can be refreshed",
+    run: async (stage) => {
+      const { hub } = stage;
+      const shop = { id: "s-0001", labels: {} };
+      const online = memberFor(shop, undefined, Date.now());
+      // A time in the future never makes the page ask again by itself.
+      const at = Date.now() + 3_600_000;
+      const answerWith = (name: string, restarts = 0): void => {
+        const pods = { total: 1, first: [{ name, phase: "Running", ready: [1, 1] as [1, 1], restarts }] };
+        const objects = [{ object: "apps/v1 Deployment shop/till", pods }];
+        hub.siteObjects = { at, objects: [{ bundle: "pos", total: 1, healthy: 1, drifted: 0, objects }] };
+      };
+      hub.show({ ...calm(Date.now()), members: [memberFor(shop, "offline", Date.now())] });
+      hub.siteObjects = { missing: "the site is offline" };
+      const page = await stage.open({}, "sites/s-0001?open=objects-pos");
+      const tree = page.locator(".tree");
+      await tree.getByText("the site is offline").waitFor();
+
+      answerWith("till-first");
+      hub.show({ members: [online] });
+      await tree.getByText("till-first").waitFor();
+
+      answerWith("till-second", 1);
+      hub.show({ members: [{ ...online, site: { ...online.site, event: online.site.event + 1 } }] });
+      await tree.getByText(/till-second Running, 1 of 1 ready, 1 restart/).waitFor();
+
+      answerWith("till-third");
+      await tree.getByText(/As of \d\d:\d\d:\d\d/).waitFor();
+      await tree.getByRole("button", { name: "Refresh" }).click();
+      await tree.getByText("till-third").waitFor();
+      await stage.shot(page, "site-objects-refreshed");
     },
   },
 ];

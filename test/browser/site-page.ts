@@ -137,6 +137,19 @@ export const SITE_CHECKS: readonly { what: string; run(stage: SiteStage): Promis
     },
   },
   {
+    what: "the times of a hold count on, and its button keeps the focus",
+    run: async (stage) => {
+      const page = await stage.open("held");
+      await page.getByText(/on hold for 90 min.*ends in 30 min/).waitFor();
+      await page.getByRole("button", { name: "End the hold" }).focus();
+      const { held } = stage.status;
+      stage.status = { ...stage.status, held: held && { ...held, heldForSeconds: 3 * 3_600, leftSeconds: 300 } };
+      await page.getByText(/on hold for 3 h.*ends in 5 min/).waitFor();
+      assert.equal(await page.locator(":focus").innerText(), "End the hold");
+      await page.context().close();
+    },
+  },
+  {
     what: "the site page has local times, and keeps its technical details open while it refreshes",
     run: async (stage) => {
       const page = await stage.open("well", { timezoneId: "Asia/Tokyo", locale: "en-GB" });

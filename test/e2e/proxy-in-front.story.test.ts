@@ -1,14 +1,10 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
-import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { type KeyAndCertificate, selfSigned } from "../../shared/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { type TlsFleet, tlsFleet } from "../lab/solo/tls-fleet.ts";
 import { freePort } from "../support/free-port.ts";
-import { skipUnless } from "../support/skip-unless.ts";
+import { NEEDS_NGINX, startNginx } from "../support/nginx.ts";
 import { waitFor, waitUntil } from "../support/wait.ts";
 
 const undo = new Undo();
@@ -59,47 +55,11 @@ test("a site works behind a proxy that cuts idle connections", async () => {
   await waitUntil(async () => (await fleet.greeting()) === "v3");
 });
 
-/** The configuration in the docs, with the addresses and files of this test. */
-function nginxConfig(dir: string, port: number, hubPort: number): string {
-  const docs = readFileSync(join(import.meta.dirname, "../../docs/hub/production.md"), "utf8");
-  const [, server = ""] = /```nginx\n([\s\S]*?)```/.exec(docs) ?? [];
-  const replaced = [
-    ["listen 443 ssl", `listen 127.0.0.1:${port} ssl`],
-    ["hub.example.com", "localhost"],
-    ["/etc/ssl/hub.crt", join(dir, "proxy.pem")],
-    ["/etc/ssl/hub.key", join(dir, "proxy.pem")],
-    ["127.0.0.1:8443", `127.0.0.1:${hubPort}`],
-  ].reduce((text, [from = "", to = ""]) => {
-    expect(text).toContain(from);
-    return text.replaceAll(from, to);
-  }, server);
-  const folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${dir}/nginx;`);
-  const user = process.getuid?.() === 0 ? "user root;" : "";
-  return `${user} daemon off; pid ${dir}/nginx.pid; error_log stderr;
-events {}
-http {
-access_log off; ${folders.join(" ")}
-${replaced}
-}
-`;
-}
-
-const NEEDS_NGINX = skipUnless(process.env["SKERRY_NGINX"] === "1", "set SKERRY_NGINX=1 where nginx is installed");
-
 test("a site works behind nginx with the configuration in the docs", NEEDS_NGINX, async () => {
   const fleet = await tlsFleet(undo);
   const port = await freePort();
   const certificate = selfSigned(["localhost"], Date.now());
-  writeFileSync(join(fleet.dir, "proxy.pem"), certificate.key + certificate.cert);
-  mkdirSync(join(fleet.dir, "nginx"));
-  const file = join(fleet.dir, "nginx.conf");
-  writeFileSync(file, nginxConfig(fleet.dir, port, fleet.hubPort));
-  const nginx = spawn("/usr/sbin/nginx", ["-c", file, "-p", fleet.dir], { stdio: ["ignore", "ignore", "inherit"] });
-  undo.add(async () => {
-    if (nginx.exitCode !== null) return;
-    nginx.kill("SIGTERM");
-    await once(nginx, "exit");
-  });
+  const nginx = await startNginx(port, fleet.hubPort, certificate);
+  undo.add(() => nginx.stop());
   await rollsOutThrough(fleet, port, { shown: certificate, ofHub: selfSigned(["localhost"], Date.now()) });
-  expect(nginx.exitCode).toBeNull();
 });
