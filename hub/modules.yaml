@@ -212,6 +212,7 @@ assignments:
 views:
   - bundles/authored-commits.ts
   - bundles/bundle-details.ts
+  - bundles/commit-at-site.ts
   - bundles/delivery.ts
   - bundles/find-commits.ts
   - bundles/known-versions.ts

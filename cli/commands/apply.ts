@@ -106,8 +106,8 @@ export function applyCommand(context: CliContext): Command {
 }
 
 /**
- * Names the keys for which a version waits, unless the next job has enough of them. A job that signs
- * only sites says nothing about the jobs for bundles, so it gets no names.
+ * Names the keys for which a version waits, unless the next job has enough of them. A job that
+ * signs only sites says nothing about the jobs for bundles, so it gets no names.
  */
 async function keysOfNoJob(
   { checkout, keys }: SigningContext,

@@ -21,8 +21,8 @@ export interface MainOptions extends MessageOption {
 type Target = { review?: string } | "nowhere";
 
 /**
- * Without `--push` and `--branch`, this asks the person. It returns false if `main` keeps the change
- * because the person has declined, or because there is no clone in which to ask.
+ * Without `--push` and `--branch`, this asks the person. It returns false if `main` keeps the
+ * change because the person has declined, or because there is no clone in which to ask.
  */
 export async function revertInMain(
   context: CliContext,

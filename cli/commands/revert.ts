@@ -94,7 +94,7 @@ async function takeOutOfMain(
   if (versions.length === 0) return;
   if (to === null) {
     if (!isOrdered) return;
-    throw new AppError("not-found", `main stays as it is, because ${bundle} has no earlier version to go back to`, {
+    throw new AppError("not-found", `main stays as it is, because ${bundle} has no earlier version to revert to`, {
       fix: "merge a fix",
     });
   }

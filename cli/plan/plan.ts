@@ -156,7 +156,7 @@ export class PlanWriter implements Plan {
       this.notices.push({ kind: "waiting", paths, text, signers: { keys: signers.keys, count: signers.threshold } });
       return false;
     }
-    // Only one of the signers may have the key for rollout files, and the others must not wait for it.
+    // A signer may lack the key for rollout files, and must still be able to sign the version.
     if (action?.kind === "release" && keys.some(({ inTurn }) => inTurn)) {
       const onlySigning = { ...action, rollouts: [], laterEdits: new Map(), trailers: [] };
       this.steps.push({ ...step, effects: [], action: onlySigning });

@@ -1,4 +1,4 @@
-/** A pipeline would ask for a second signature at each merge while a first one is left in `main`. */
+/** A pipeline would ask for a second signature at each merge while `main` has a first one. */
 
 import { signaturesPath } from "../checkout/half-signed.ts";
 import type { FleetState } from "./fleet-state.ts";
@@ -17,7 +17,7 @@ export function withStaleSignatures(
     const own = folders.filter(({ source }) => source.name === bundle);
     const paths = own.map(({ path }) => path);
     const isReleased = plan.steps.some(({ action }) => action?.kind === "release" && action.build.name === bundle);
-    // Only `skerry release` publishes a folder without rollouts, so its signatures belong to people.
+    // Only `skerry release` publishes a folder without rollouts, so people sign it by hand.
     const isByHand = own.some(({ rollouts }) => rollouts === null || rollouts.length === 0);
     // A folder that cannot be read may be of this bundle.
     const isUndecided = plan.notices.some(

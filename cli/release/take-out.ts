@@ -42,7 +42,7 @@ export function revertedNames({ bundle, versions }: SourceRevert): string {
   return `${bundle} ${versions.join(", ")}`;
 }
 
-/** The next release would be refused, so the command fails if `chosen` leaves a change in `main`. */
+/** Fails if `chosen` leaves a change in `main`, because the next release would be refused. */
 export function failIfChangeStays(context: CliContext, takeOut: TakeOut, chosen: Draft["edits"]): void {
   const { bundle, versions, edits, shared } = takeOut;
   if (chosen.size === edits.size) return;

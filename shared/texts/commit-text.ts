@@ -2,7 +2,7 @@ import type { CommitStage, CommitView } from "../contract/api/commits.ts";
 import { listFirst } from "../list-first.ts";
 import { waitText } from "./forecast-text.ts";
 import { formatCount } from "./labels.ts";
-import { atTime } from "./time-text.ts";
+import { atTime, withLocalTimes } from "./time-text.ts";
 
 const MAX_VERSIONS = 4;
 const MAX_ROLLOUTS = 3;
@@ -33,6 +33,11 @@ function reachSentence({ stages }: CommitView, now: number): string {
 
 function outlook(open: readonly CommitStage[], now: number): string {
   if (open.length === 0) return "Its rollouts have completed, and the other sites are behind.";
+  const wait = open.find(({ waiting }) => waiting)?.waiting?.message;
+  return [wait && withLocalTimes(wait, now), endSentence(open, now)].filter(Boolean).join(" ");
+}
+
+function endSentence(open: readonly CommitStage[], now: number): string {
   const unknown = open.filter(({ end }) => end === null);
   const first =
     unknown.find(({ failed }) => failed) ?? unknown.find(({ waitsFor }) => waitsFor?.kind !== "rollout") ?? unknown[0];
@@ -67,6 +72,7 @@ function countText({ sites, of }: Pick<CommitStage, "sites" | "of">): string {
 function stateText({ state, end, waitsFor }: CommitStage, now: number): string {
   if (state === "absent") return "has a version without the commit";
   if (state === "stopped") return "was reverted or aborted";
+  if (state === "waiting") return "has not started its version yet";
   if (end === null) return waitsFor === undefined ? "is under way" : waitText(waitsFor);
   if (state === "done") return `completed ${atTime(end, now)}`;
   return Date.parse(end) > now ? `ends ${atTime(end, now)} at the earliest` : "waits only for its sites";

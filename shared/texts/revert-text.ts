@@ -80,9 +80,6 @@ export function choicesProblem({ bundle, choices = [] }: BundleRevertView): { me
   };
 }
 
-export const STILL_IN_MAIN =
-  "The change is still in main, so Skerry refuses the next release. To take it out, run this command in a checkout, and add --push or --branch NAME:";
-
 export function rollsSitesBack({ groups }: Pick<BundleRevertView, "groups">): boolean {
   return groups.some(({ from, to }) => from !== to);
 }

@@ -2,7 +2,7 @@ import type { BundleRevertView } from "../contract/api/bundle-revert.ts";
 import { shellLine } from "../shell-line.ts";
 import { command } from "./behind-reasons.ts";
 
-/** Returns the command, between backticks, that offers to take the versions after `to` out of main. */
+/** This command, between backticks, offers to take the versions after `to` out of `main`. */
 export function takeOutCommand({ bundle, to }: { bundle: string; to: string }): string {
   return command(`revert ${bundle} --to ${to}`);
 }

@@ -1,4 +1,4 @@
-import type { FleetExport } from "../contract/api/fleet-export.ts";
+import type { FleetExport, RunUnderWay } from "../contract/api/fleet-export.ts";
 import type { Forecast } from "../contract/api/forecast.ts";
 import { isEmergency, type Rollout, withEffectiveLane } from "../contract/documents/rollout.ts";
 import { compareVersionOrder, durationMs, shortenDigest } from "../contract/documents/schema-types.ts";
@@ -32,15 +32,38 @@ export function plannedTarget(spec: Rollout, { versions }: FleetExport): Target 
   };
 }
 
+/** Returns the runs of other rollouts for which a run with this plan would wait. */
+export function runsAhead(rollout: string, { bundle }: Rollout, plan: Plan, { timing }: FleetExport): RunUnderWay[] {
+  const planned = new Set(plan.waves.flatMap(({ sites }) => sites));
+  return (timing?.underWay ?? []).filter(
+    (run) => run.bundle === bundle && run.rollout !== rollout && run.sites.some((id) => planned.has(id)),
+  );
+}
+
+/** For example: `after the run pos-2, which updates the same sites`. */
+export function aheadText(ahead: readonly RunUnderWay[]): string {
+  const names = ahead.map(({ run }) => run).join(" and ");
+  return ahead.length === 1
+    ? `after the run ${names}, which updates the same sites`
+    : `after the runs ${names}, which update the same sites`;
+}
+
 /** Says when a run with this plan could go on, if its file were pushed at `now`. */
-export function planForecast(spec: Rollout, target: Target, plan: Plan, fleet: FleetExport, now: number): Forecast {
+export function planForecast(
+  spec: Rollout,
+  target: Target,
+  plan: Plan,
+  fleet: FleetExport,
+  now: number,
+  ahead: readonly RunUnderWay[] = [],
+): Forecast {
   const sites = new Map(fleet.sites.map((site) => [site.id, site]));
   const isStable = (fleet.timing?.completed ?? []).some(({ digest }) => digest === target.digest);
   return forecastOf({
     ...withEffectiveLane(spec),
     ...(target.delays && { delays: target.delays }),
     hasBegun: false,
-    from: startOf(spec, target, fleet, now),
+    from: afterRuns(startOf(spec, target, fleet, now), ahead),
     freezes: (isEmergency(spec) ? [] : (fleet.timing?.freezes ?? [])).map(({ from, until }) => ({
       from: Date.parse(from),
       until: until === null ? null : Date.parse(until),
@@ -74,6 +97,12 @@ function startOf(spec: Rollout, { digest }: Target, { timing }: FleetExport, now
     return run === undefined ? Number.NaN : Date.parse(run.at) + durationMs(soak);
   });
   return ends.some(Number.isNaN) ? "rollout" : Math.max(now, ...ends);
+}
+
+function afterRuns(start: Course["from"], ahead: readonly RunUnderWay[]): Course["from"] {
+  if (typeof start !== "number") return start;
+  const ends = ahead.map(({ end }) => (end === null ? Number.NaN : Date.parse(end)));
+  return ends.some(Number.isNaN) ? "rollout" : Math.max(start, ...ends);
 }
 
 function courseSite(

@@ -287,7 +287,7 @@ test("a revert covers all rollouts of the application", async () => {
   await dialog.getByLabel("Reason").fill("wrong VAT");
   await dialog.getByLabel("Token", { exact: true }).fill(token);
   await dialog.getByRole("button", { name: "Revert" }).click();
-  await dialog.getByText("skerry bundle revert").waitFor();
+  await dialog.getByText("skerry revert point-of-sale --to").waitFor();
   await expectToFit(page, "reverted");
   // This store has been offline for two days.
   await waitFor(() => expect(keeping()).toEqual(["de-kiel-supermarket-0017"]));

@@ -1,4 +1,4 @@
-/** `skerry revert` with a real hub, a real agent and a protected `main`. Each test has its own bundle. */
+/** `skerry revert` with a real hub, a real agent and a protected `main`. */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { configMap, useBuildTools } from "../cli/build/chart-fleet.ts";

@@ -156,7 +156,7 @@ function bundleRows(rows: readonly BundleStages[], now: number): Cell[][] {
     const next = nextText(stages.flat(), now);
     return [
       `${bundle.padEnd(width)}  ${leading.version}`,
-      toned(next === null ? way : `${way}; ${next}`, stageLabel(leading).tone),
+      toned([way, next, leading.change].filter(Boolean).join("; "), stageLabel(leading).tone),
     ];
   });
 }

@@ -108,6 +108,7 @@ export function runDetails(
   return [
     ...summaryLines(run, now),
     "",
+    ...(run.change === undefined ? [] : [`${run.version} brings: ${run.change}`]),
     ...(rollout === undefined ? [] : standingLines(rollout)),
     `started ${atTime(startedAt, now)}, ${run.phase} since ${formatTime(since, now)}${run.back ? ", a rollback run" : ""}`,
     ...(lane === undefined ? [] : [`in the ${lane} lane: it ${LANE_EFFECTS[lane]}`]),

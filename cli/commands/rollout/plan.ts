@@ -21,7 +21,13 @@ import { sitesToPlan } from "../../../shared/waves/exported-sites.ts";
 import { jobsOfDowngrades, sitesWithHigherVersion } from "../../../shared/waves/finished-jobs.ts";
 import { checkHubValues } from "../../../shared/waves/hub-values.ts";
 import type { Plan, Target } from "../../../shared/waves/plan.ts";
-import { planForecast, plannedTarget, soonerSentences } from "../../../shared/waves/plan-forecast.ts";
+import {
+  aheadText,
+  planForecast,
+  plannedTarget,
+  runsAhead,
+  soonerSentences,
+} from "../../../shared/waves/plan-forecast.ts";
 import { remoteSiteNotes } from "../../../shared/waves/remote-sites.ts";
 import { spreadWarnings } from "../../../shared/waves/stratify.ts";
 import { strictWaveWarnings } from "../../../shared/waves/strict-waves.ts";
@@ -75,7 +81,9 @@ export function rolloutPlanCommand(context: CliContext): Command {
       const now = Math.max(context.now, Date.parse(fleet.at));
       const remote = remoteSiteNotes(spec, plan, fleet.sites, now);
       context.printNotes("warning", remote.warnings);
-      const forecast = planForecast(spec, target, plan, fleet, now);
+      const awaited = runsAhead(basename(file, ".yaml"), spec, plan, fleet);
+      if (awaited.length > 0) context.printNotes("waiting", [`the run begins only ${aheadText(awaited)}`]);
+      const forecast = planForecast(spec, target, plan, fleet, now, awaited);
       if (options.json === true || wantsData(options.output)) return context.printData({ ...plan, forecast });
       const planned = new Set(plan.waves.flatMap(({ sites }) => sites));
       const sites = fleet.sites.filter(({ id }) => planned.has(id));

@@ -16,7 +16,7 @@ import { dryRunResults } from "../../inspect/dry-run-results.ts";
 import { outlastHub } from "../../inspect/outlast-hub.ts";
 import { unreadPush, waitForMain, waitUntilRead } from "../../inspect/wait-for-main.ts";
 import { withHubOptions } from "../options.ts";
-import { printCommits } from "./commits.ts";
+import { type CommitOptions, printCommits } from "./commits.ts";
 import { rolloutsNamed } from "./names.ts";
 import { causeLines, runDetails, runLine, STANDING_TITLES, standingCells } from "./output.ts";
 import { findRunOfCommit, findRunOfVersion, noRunStarts, type PushedOptions, withPushedOptions } from "./pushed.ts";
@@ -56,9 +56,11 @@ interface StatusOptions extends HubOptions, PushedOptions, OutputOption {
 export function rolloutLsCommand(context: CliContext): Command {
   const command = new Command("ls")
     .description("list rollouts with their latest run")
-    .option("--commit <hash|words>", "say how far this commit of main has come, and when it can be everywhere");
-  return withHubOptions(command).action(async (options: HubOptions & OutputOption & { commit?: string }) => {
+    .option("--commit <hash|words>", "say how far this commit of main has come, and when it can be everywhere")
+    .option("--site <site>", "with --commit: also say when this site gets it");
+  return withHubOptions(command).action(async (options: CommitOptions) => {
     if (options.commit !== undefined) return printCommits(context, options.commit, options);
+    if (options.site !== undefined) throw new AppError("usage", "--site needs --commit");
     const client = new HubClient(context, options);
     await waitForMain(context, client);
     const { rollouts, runs } = await client.rollouts({ last: 1 });

@@ -11,7 +11,13 @@ import { createPlan } from "../../../shared/waves/create-plan.ts";
 import { sitesToPlan } from "../../../shared/waves/exported-sites.ts";
 import { checkHubValues } from "../../../shared/waves/hub-values.ts";
 import type { Plan, Target } from "../../../shared/waves/plan.ts";
-import { planForecast, plannedTarget, soonerSentences } from "../../../shared/waves/plan-forecast.ts";
+import {
+  aheadText,
+  planForecast,
+  plannedTarget,
+  runsAhead,
+  soonerSentences,
+} from "../../../shared/waves/plan-forecast.ts";
 import { spreadWarnings } from "../../../shared/waves/stratify.ts";
 import { zoneWarnings } from "../../../shared/waves/time-zone.ts";
 import { withVersion } from "../../checkout/edit-yaml.ts";
@@ -171,16 +177,21 @@ export class RunPreview {
   }
 
   #schedule({ name, spec }: OpenRollout, target: Target, plan: Plan, fleet: FleetExport): string {
-    const { now } = this.#state;
-    const forecast = planForecast(spec, target, plan, fleet, now);
+    const { now, rollouts } = this.#state;
+    // The run of a deleted file lets others go first, and one that this plan replaces ends.
+    const ahead = runsAhead(name, spec, plan, fleet).filter(
+      ({ rollout }) => !this.starting.has(rollout) && rollouts.some((each) => each.name === rollout),
+    );
+    const forecast = planForecast(spec, target, plan, fleet, now, ahead);
     // The forecast of a rollout that waits for this one begins here.
     if (forecast.end !== null) fleet.timing?.completed.push({ rollout: name, digest: target.digest, at: forecast.end });
     const waves = plan.waves.length > 1 ? ` in ${plan.waves.length} waves` : "";
-    const after = (spec.after ?? []).map(({ rollout }) => `, after ${rollout}`).join("");
+    const awaited = (spec.after ?? []).map(({ rollout }) => `, after ${rollout}`).join("");
+    const after = ahead.length === 0 ? awaited : `${awaited}, ${aheadText(ahead)}`;
     const time = forecastSentence({ forecast }, now);
     if (time === null) return `${waves}${after || ", at once"}`;
     // Only somebody who sets up a rollout needs to learn how its soaks can be skipped.
-    const isFirst = this.#state.rollouts.find((each) => each.name === name)?.atBase === null;
+    const isFirst = rollouts.find((each) => each.name === name)?.atBase === null;
     return [`${waves}${after}.`, time, ...(isFirst ? soonerSentences(name, spec, plan) : [])].join(" ").slice(0, -1);
   }
 }

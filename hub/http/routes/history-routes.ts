@@ -2,8 +2,9 @@ import * as z from "zod/mini";
 import { commitList } from "../../../shared/contract/api/commits.ts";
 import { sitePast } from "../../../shared/contract/api/site-past.ts";
 import { timelineView } from "../../../shared/contract/api/timeline.ts";
-import { timestamp } from "../../../shared/contract/documents/schema-types.ts";
+import { siteId, timestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { commitsAtSite } from "../../views/bundles/commit-at-site.ts";
 import { findCommits } from "../../views/bundles/find-commits.ts";
 import { type Range, timeline } from "../../views/fleet/timeline.ts";
 import { pastOfSite } from "../../views/sites/site-past.ts";
@@ -31,10 +32,17 @@ const COMMITS = readRoute({
   name: "findCommits",
   path: "/api/v1/commits",
   summary: "Commits of `main` by hash or by words of their subject, and how far each has come",
-  query: z.strictObject({ search: z._default(z.string().check(z.maxLength(200)), "") }),
+  query: z.strictObject({ search: z._default(z.string().check(z.maxLength(200)), ""), site: z.optional(siteId) }),
   answer: commitList,
   // Only people without limits get the mirror, and they may also see all commits.
-  handle: ({ seen, query }) => findCommits(query.search, seen.hub.read(), seen.mirror === null),
+  handle: ({ seen, query: { search, site } }) => {
+    const snapshot = seen.hub.read();
+    const found = findCommits(search, snapshot, seen.mirror === null);
+    if (site === undefined) return found;
+    const member = snapshot.members.find(({ id }) => id === site);
+    if (member === undefined) return problemResponse("not-found", `there is no site ${site}`);
+    return commitsAtSite(found, member, snapshot);
+  },
 });
 
 const SITE_PAST = readRoute({

@@ -15,6 +15,7 @@ import { type RunSnapshot, type Snapshot } from "../snapshot.ts";
 import { authored, causesIn } from "./authored-commits.ts";
 import { knownVersions } from "./known-versions.ts";
 import { runsInAccounts, versionAccounts } from "./version-accounts.ts";
+import { waitingMerges, waitingStage } from "./waiting-stage.ts";
 
 const MAX_COMMITS = 10;
 const FIRST_SITES = 4;
@@ -97,6 +98,7 @@ function changedFolders({ snapshot, rollouts, indexOf }: Facts): Map<string, Fol
   for (const [bundle, own] of Map.groupBy(rollouts, ({ last }) => last.run.target.bundle)) {
     const sources = sourcesOf(bundle, snapshot);
     for (const { last, runs } of own) {
+      for (const { merge, path } of waitingMerges(last.run.rollout, bundle, snapshot)) add(merge, bundle, path);
       for (const [index, commit] of snapshot.mainCommits.entries()) {
         const causes = causesIn(commit, last.run.rollout);
         if (causes.length === 0) continue;
@@ -166,7 +168,9 @@ function stagesOf(commit: string, folders: Folders | undefined, facts: Facts): S
       if (item?.state !== "committed" && item?.state !== "reverted") return false;
       return built.has(item.digest) || targets.has(`${item.digest} ${item.values}`);
     });
-    return [{ bundle, rollout, ...progressOf(runs, hasCommit, facts), reached, of: members.length }];
+    const progress = progressOf(runs, hasCommit, facts);
+    const waiting = progress.state === "absent" ? waitingStage(last, built, snapshot) : undefined;
+    return [{ bundle, rollout, ...(waiting ?? progress), reached, of: members.length }];
   });
   const order = ({ bundle, end, waitsFor }: Stage): string =>
     `${bundle} ${end ?? `later ${waitsFor?.kind === "rollout"}`}`;

@@ -1,12 +1,14 @@
-import { type FleetExport } from "../../../shared/contract/api/fleet-export.ts";
+import type { FleetExport, RunUnderWay } from "../../../shared/contract/api/fleet-export.ts";
+import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
 import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
 import { runsForSteps } from "../../rollout/desired/steps.ts";
 import { holdReason } from "../../rollout/facts/evidence.ts";
 import { historyOf, selectorOf } from "../../rollout/facts/history.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
+import { isUnderWay } from "../../rollout/model/run.ts";
 import { choiceOf, isSlow } from "../../rollout/requests/planned-sites.ts";
-import { completions, healthySince } from "../runs/run-forecast.ts";
+import { completions, healthySince, runForecast } from "../runs/run-forecast.ts";
 import { allRuns, type Snapshot } from "../snapshot.ts";
 import { fleetPauseView } from "./fleet-pause.ts";
 
@@ -55,7 +57,7 @@ export function exportFleet(snapshot: Snapshot, onlyBundle?: string): FleetExpor
     kind: "FleetExport/v1",
     fleet,
     at: formatTimestamp(now),
-    timing: timingOf(snapshot),
+    timing: { ...timingOf(snapshot), underWay: runsUnderWay(snapshot, onlyBundle) },
     upgrades: exportUpgrades(snapshot),
     choice: exportChoice(snapshot),
     sites: sites.toSorted((a, b) => (a.id < b.id ? -1 : 1)),
@@ -79,6 +81,17 @@ function timingOf(snapshot: Snapshot): NonNullable<FleetExport["timing"]> {
     freezes: freezes.map(({ from, until }) => ({ from, until })),
     completed: completions(snapshot).map(({ at, ...run }) => ({ ...run, at: formatTimestamp(at) })),
   };
+}
+
+function runsUnderWay(snapshot: Snapshot, onlyBundle?: string): RunUnderWay[] {
+  const fleet = { ...snapshot, members: new Map(snapshot.members.map((member) => [member.id, member])) };
+  return snapshot.runs.flatMap((seen) => {
+    const { id, rollout, target, spec, sites } = seen.run;
+    if (!isUnderWay(seen.run) || target.bundle !== (onlyBundle ?? target.bundle)) return [];
+    const own = snapshot.members.filter((member) => sites.has(member.id) && matchesLabels(spec.sites, member.labels));
+    const end = runForecast(seen, fleet)?.end ?? null;
+    return { run: id, rollout, bundle: target.bundle, sites: own.map((member) => member.id), end };
+  });
 }
 
 /** Says what speaks for or against each site as a canary, as the hub would find for a new run. */

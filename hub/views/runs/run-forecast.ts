@@ -1,6 +1,7 @@
 import type { Forecast, ForecastWait } from "../../../shared/contract/api/forecast.ts";
 import { awaitsApproval } from "../../../shared/contract/documents/rollout.ts";
 import { shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { approvalsAfter } from "../../../shared/waves/approvals.ts";
 import { type Course, type CourseSite, forecastOf } from "../../../shared/waves/forecast.ts";
 import { healthySeconds } from "../../fleet/healthy-time.ts";
 import { entryOf, type Freeze, isInEffect } from "../../fleet/pause-entry.ts";
@@ -52,7 +53,7 @@ export function runForecast(
   const open = stage.kind === "rolling" ? stage.wave : 0;
   const completed = completions(fleet).filter(({ digest }) => digest === target.digest);
   const needsClock = fleet.wrongClock !== undefined && spec.windows !== undefined && spec.lane !== "emergency";
-  const from = needsClock ? "person" : goesOnAt(seen, [...completed, ...expected], fleet.now);
+  const from = needsClock ? "person" : goesOnAt(seen, [...completed, ...expected], fleet);
   const waves = plan.waves.map((wave, index) => ({
     ...wave,
     soakSeconds: soakOf(run, wave),
@@ -86,6 +87,24 @@ export function runForecast(
   return lacksTakeover ? { waitsFor: { kind: "approval" }, ...forecast, end: null } : forecast;
 }
 
+/**
+ * Forecasts the run of a version that starts at `from`, after this run. The hub plans that run only
+ * then, so this takes the waves of the present one.
+ */
+export function nextRunForecast({ run }: RunSnapshot, from: number, fleet: ForecastFacts): Forecast {
+  const { windows, pace, quorum } = run.spec;
+  const waves = run.plan.waves.map((wave) => ({
+    ...wave,
+    lacksApproval: approvalsAfter(run.spec, wave.name) > 0,
+    sites: wave.sites.flatMap((id): CourseSite[] => {
+      const labels = fleet.members.get(id)?.labels;
+      // Nobody knows yet which sites will be there.
+      return labels === undefined ? [] : [{ labels, mayStartAtOnce: false, mayBeAbsent: true }];
+    }),
+  }));
+  return forecastOf({ windows, pace, quorum, waves, hasBegun: false, from, freezes: fleet.freezes ?? [] });
+}
+
 /** Lists the runs that have completed, oldest first. */
 export function completions(snapshot: Pick<Snapshot, "runs" | "archive">) {
   return allRuns(snapshot).flatMap(({ rollout, target: { digest }, stage }) =>
@@ -93,14 +112,20 @@ export function completions(snapshot: Pick<Snapshot, "runs" | "archive">) {
   );
 }
 
-function goesOnAt(seen: RunSnapshot, completed: readonly Completion[], now: number): Course["from"] {
+function goesOnAt(seen: RunSnapshot, completed: readonly Completion[], fleet: ForecastFacts): Course["from"] {
   const { heldBy } = seen;
   if (!waitsForApproval(heldBy) && judgeRun(seen).needsPerson) return "person";
   if (heldBy.some((reason) => rowOf(reason).effect === "doubts")) return "sites";
-  let time = now;
+  let time = fleet.now;
   for (const wait of heldBy) {
     if (wait.kind === "mirror") return "mirror";
-    if (wait.kind === "queued") return "rollout";
+    if (wait.kind === "queued") {
+      // Runs queue in the order of their places, so no run waits for itself.
+      const ahead = fleet.runs.find(({ run }) => run.id === wait.first.run);
+      const end = ahead && runForecast(ahead, fleet)?.end;
+      if (end == null) return "rollout";
+      time = Math.max(time, Date.parse(end));
+    }
     if (wait.kind !== "after") continue;
     const isOpen = wait.forSeconds === null;
     const found = completed.find(

@@ -70,7 +70,7 @@ type RunSummary = Pick<
 >;
 
 /** Holds what the summaries of all runs share, so that it is computed only once for a snapshot. */
-export interface FleetFacts extends ForecastFacts, Pick<Snapshot, "bundles" | "rollouts"> {
+export interface FleetFacts extends ForecastFacts, Pick<Snapshot, "bundles" | "rollouts" | "mainCommits"> {
   /** Maps short digests to version names. */
   versions: ReadonlyMap<string, string>;
   accounts: VersionAccounts;

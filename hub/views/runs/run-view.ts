@@ -15,6 +15,7 @@ import { phaseSince } from "../../rollout/status/phase.ts";
 import { judgeRun } from "../../rollout/status/reasons.ts";
 import { allowsNoRollback, revertFactsOf } from "../../rollout/status/revert-facts.ts";
 import { describeStatus } from "../../rollout/status/run-status.ts";
+import { changeOf } from "../bundles/authored-commits.ts";
 import { failureReasons } from "../failures/failure-reasons.ts";
 import { failureTraits } from "../failures/failure-traits.ts";
 import type { RunSnapshot } from "../snapshot.ts";
@@ -62,6 +63,7 @@ function viewWith(
   const inCommon = failureTraits(run, members);
   return {
     ...headOf(run, fleet),
+    ...changeField(run, fleet),
     ...(run.phase.kind === "superseded" && !keepsVersions(run) && { running: running.length }),
     ...(snapshot.isPartial && { isPartial: true }),
     wave: openWave === null ? null : (run.plan.waves[openWave]?.name ?? null),
@@ -91,6 +93,7 @@ export function runViewForStatus(snapshot: RunSnapshot, fleet: FleetFacts): RunV
   if (run.phase.kind !== "completed") return runView(snapshot, fleet);
   return {
     ...headOf(run, fleet),
+    ...changeField(run, fleet),
     ...WITHOUT_DETAILS,
     ...fieldsOfOutlook(snapshot),
     words: describeStatus(snapshot),
@@ -109,6 +112,12 @@ export function archivedRunView(run: ArchivedRun, fleet: FleetFacts): RunView {
         ? describeSuperseded(run, fleet.accounts)
         : describeStatus({ run, ...FINAL_OUTLOOK }),
   };
+}
+
+/** A run that keeps the sites' versions brings nothing of its version's change. */
+function changeField(run: Run, fleet: FleetFacts): Pick<RunView, "change"> {
+  const change = keepsVersions(run) ? undefined : changeOf(fleet, run.target.bundle, run.target.version);
+  return change === undefined ? {} : { change };
 }
 
 type FieldsOfOutlook = Pick<RunView, "rollback" | "keeping" | "byDrive">;

@@ -3,6 +3,7 @@
 import * as z from "zod/mini";
 import { count, dnsLabel, siteId, timestamp, version } from "../documents/schema-types.ts";
 import { forecast } from "./forecast.ts";
+import { waitingView } from "./promotion.ts";
 
 /** Git does not verify the author. For a merge, `subject` is the title of its pull request. */
 export const authoredCommit = z.object({ id: z.string(), subject: z.string(), author: z.string() });
@@ -11,6 +12,7 @@ export const authoredCommit = z.object({ id: z.string(), subject: z.string(), au
 export type CommitState =
   | "done" // a run with the commit has completed; sites that have missed it catch up
   | "rolling" // a run with the commit is under way, waits or is paused
+  | "waiting" // a version with the commit is published, and has no run yet
   | "stopped" // its version was reverted or aborted
   | "absent"; // the rollout's version lacks the commit
 
@@ -33,6 +35,18 @@ const commitStage = z.object({
   /** Says when the run has completed, or can complete at the earliest. It is null if unknown. */
   end: z.nullable(timestamp),
   waitsFor: forecast.shape.waitsFor,
+  /** Is set in the state `waiting`. */
+  waiting: z.optional(waitingView),
+  /** Is set if the query names a site of this rollout. */
+  atSite: z.optional(
+    z.object({
+      /** Is true if the site runs a version with the commit. */
+      hasIt: z.boolean(),
+      wave: z.optional(dnsLabel),
+      /** The site cannot start before this time, which is left out if it is not known. */
+      startsAt: z.optional(timestamp),
+    }),
+  ),
 });
 
 const commitView = z.extend(authoredCommit, {

@@ -38,6 +38,19 @@ export const fleetExport = z.object({
       freezes: z.array(z.object({ from: timestamp, until: z.nullable(timestamp) })),
       /** Lists the runs that have completed, oldest first. */
       completed: z.array(z.object({ rollout: dnsLabel, digest: sha256, at: timestamp })),
+      /** Lists the runs that are under way. Another run of the bundle waits if it shares a site. */
+      underWay: z.optional(
+        z.array(
+          z.object({
+            run: dnsLabel,
+            rollout: dnsLabel,
+            bundle: dnsLabel,
+            sites: z.array(siteId),
+            /** The run can end at this time, or it is null if that is not known. */
+            end: z.nullable(timestamp),
+          }),
+        ),
+      ),
     }),
   ),
   /** Holds what decides which steps a site needs. */
@@ -121,3 +134,4 @@ export const fleetExport = z.object({
 });
 
 export type FleetExport = z.infer<typeof fleetExport>;
+export type RunUnderWay = NonNullable<NonNullable<FleetExport["timing"]>["underWay"]>[number];

@@ -381,6 +381,8 @@ export const runView = z.object({
    * further wave, and for a person who sees only some of its sites.
    */
   forecast: z.exactOptional(forecast),
+  /** Has the title of the change and its image tags. It is left out if the hub knows neither. */
+  change: z.exactOptional(z.string()),
   /** Describes the current health of the run's sites. It is left out for archived runs. */
   health: z.exactOptional(healthCounts),
   /**

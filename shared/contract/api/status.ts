@@ -77,6 +77,8 @@ const stage = z.object({
   rollout: dnsLabel,
   /** Names the run's version, `removal` or `new site records`. */
   version: z.string(),
+  /** Has the title of the version's change and its image tags, if the hub knows them. */
+  change: z.optional(z.string()),
   state: z.string(),
   since: z.optional(timestamp),
   /** The run cannot go on before this time. */

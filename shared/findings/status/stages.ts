@@ -41,6 +41,7 @@ function stageOf(file: RolloutView, run: RunView | undefined, now: number): Stag
   return {
     rollout,
     version: run.recordsOnly ? run.version : runVersion(run),
+    change: run.change,
     state,
     since: run.since,
     nextAt: times.flatMap((at) => (at && Date.parse(at) > now ? at : [])).toSorted()[0],

@@ -6,7 +6,10 @@ import { runSkerry } from "../../../cli/program.ts";
 import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
+import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
 import { forecastClause, forecastSentence } from "../../../shared/texts/forecast-text.ts";
+import { createPlan } from "../../../shared/waves/create-plan.ts";
+import { plannedTarget, runsAhead } from "../../../shared/waves/plan-forecast.ts";
 import { HubLab, hubWithSites } from "../engine/hub-lab.ts";
 
 /** The simulation checks the times against many runs. These tests check what people are told. */
@@ -48,6 +51,28 @@ test("a plan and its run say when the next wave opens and when the run ends", as
     'Wave "rest" opens at 10:00 at the earliest, and the run ends tomorrow at 10:00 at the earliest.',
   );
   expect(forecastClause(lastRun(), lab.clock.now())).toBe("next wave at 10:00 at the earliest");
+});
+
+test("a run that shares a site with another one begins when that one ends", async () => {
+  const production = file(waves("soak: 2h"));
+  await deploy(waves("soak: 2h"));
+  const draft = file("waves: [{ name: all, soak: 1h }]").replace("sites: {}", "sites: { ring: lab }");
+  const { spec } = openRolloutFile(Buffer.from(draft), "rollouts/dev.yaml");
+  const fleet = exportFleet(lab.hub.read());
+  const plan = createPlan(spec, plannedTarget(spec, fleet), lab.hub.read().members, "0".repeat(64));
+  expect(runsAhead("dev", spec, plan, fleet)).toMatchObject([{ run: "pos-1", end: "2026-11-03T10:00:00Z" }]);
+  expect(runsAhead("pos", spec, plan, fleet)).toEqual([]);
+  expect(runsAhead("dev", { ...spec, bundle: "menu" }, plan, fleet)).toEqual([]);
+
+  lab.publish(2);
+  const files = { "rollouts/pos.yaml": production, "rollouts/dev.yaml": draft.replace("1.0.0", "1.1.0") };
+  lab.repository.commit("main", files, "deploy");
+  await lab.pass(10);
+  const queued = () => fleetView(lab.hub.read()).runs.find(({ rollout }) => rollout === "dev");
+  expect(queued()).toMatchObject({ phase: "planned", forecast: { end: "2026-11-03T11:00:00Z" } });
+  await lab.hub.act({ run: "pos-1", verb: "pause", who: "ada", reason: "doubts" });
+  await lab.pass(3);
+  expect(queued()?.forecast).toMatchObject({ end: null, waitsFor: { kind: "rollout" } });
 });
 
 test("a wave that misses the window waits for the next night", async () => {

@@ -29,7 +29,7 @@ function Rows({ bundles }: { bundles: readonly BundleStages[] }) {
   return (
     <ul class="bundle-rows panel rows">
       {bundles.map((row) => {
-        const [{ rollout, version }, all] = [leadingStage(row), row.stages.flat()];
+        const [{ rollout, version, change }, all] = [leadingStage(row), row.stages.flat()];
         return (
           <li key={row.bundle}>
             <div>
@@ -38,6 +38,7 @@ function Rows({ bundles }: { bundles: readonly BundleStages[] }) {
                   {row.bundle} <span class="version">{version}</span>
                 </a>
               </h3>
+              {change !== undefined && <p class="detail">{change}</p>}
               <p class="detail">{nextText(all, hubNow())}</p>
               {waitingTexts(row).map((text) => (
                 <p key={text} class="detail">

@@ -8,8 +8,8 @@ import {
   revertHeadline,
   revertRemarks,
   revertResult,
-  STILL_IN_MAIN,
 } from "../../../../shared/texts/revert-text.ts";
+import { stillInMainText } from "../../../../shared/texts/source-revert.ts";
 import { useHub } from "../state/hub-answer.ts";
 import { Prose } from "./summary.tsx";
 import { Result, VerbForm } from "./verb-form.tsx";
@@ -131,5 +131,7 @@ function Preview({ view }: { view: BundleRevertView }) {
 /** `view` is null if the hub's answer was lost. */
 function Outcome({ view }: { view: BundleRevertView | null }) {
   if (view === null) return <>The hub has not answered. It is safe to send the same revert again.</>;
-  return <Prose text={`${revertResult(view)}${view.git === null ? "" : ` ${STILL_IN_MAIN} \`${view.git}\``}`} />;
+  const { bundle, to, versions } = view;
+  const inMain = to === null || versions.length === 0 ? "" : ` ${stillInMainText({ bundle, to })}`;
+  return <Prose text={revertResult(view) + inMain} />;
 }
