@@ -38,6 +38,7 @@ observe:
   - helm-error.ts
   - helm-job.ts
   - job-health.ts
+  - kind-watch.ts
   - live-state.ts
   - node-facts.ts
   - node-load.ts
@@ -231,6 +232,7 @@ operations:
 # Restart workloads and suspend bundles.
 repair:
   - repair-site.ts
+  - restart-workload.ts
 
 # Run the Job of a bundle's action once, and keep its result.
 actions:
@@ -243,11 +245,16 @@ losses:
 
 # The loop that runs all this for each bundle.
 reconcile:
+  - bundle-view.ts
   - evaluate.ts
   - hub-contact.ts
   - loop.ts
   - takeover-check.ts
   - waiting-updates.ts
+
+# Let a person try a change at a test site with `skerry try`, and undo it afterwards.
+try:
+  - bundle-trials.ts
 
 # Take versions and the site record from a USB drive or folder, or roll back, without the hub.
 adopt:

@@ -121,6 +121,7 @@ kubernetes:
   - service-reservations.ts
   - site-keys.ts
   - sops-secret.ts
+  - trial-leases.ts
 
 # Schemas of all messages between agent and hub.
 messages:

@@ -3,6 +3,7 @@ import { durationMs, formatTimestamp } from "../../shared/contract/documents/sch
 import { descriptionOf } from "../../shared/contract/documents/site-details.ts";
 import type { AssignmentSet } from "../../shared/contract/messages/assignment.ts";
 import { isActionRequest } from "../../shared/contract/messages/site-operation.ts";
+import { describeSuspensions } from "../../shared/contract/messages/suspension.ts";
 import { abbreviationWarning } from "../../shared/cron.ts";
 import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
 import { ClockSync } from "../../shared/process/clock-sync.ts";
@@ -29,6 +30,7 @@ import { operationFiles, watchLocalRequests } from "../features/operations/opera
 import { OperationTracker } from "../features/operations/operation-tracker.ts";
 import { repairSite } from "../features/repair/repair-site.ts";
 import { decryptSecrets } from "../features/secrets/decrypt.ts";
+import { BundleTrials } from "../features/try/bundle-trials.ts";
 import { HubSession } from "../hub-link/hub-session.ts";
 import { siteObjects, workloadNamespaces } from "../hub-link/site-objects.ts";
 import { listWorkloadPods } from "../hub-link/workload-pods.ts";
@@ -76,6 +78,7 @@ export class Agent {
   private readonly owner: SiteOwner | undefined;
   private readonly operationTracker: OperationTracker;
   private readonly stopWatchingRequests: () => void;
+  private readonly trials: BundleTrials;
   private actions: Promise<ActionRunner> | undefined;
   private readonly hubSession: HubSession;
   private readonly facts: FactsWatcher;
@@ -171,6 +174,17 @@ export class Agent {
       onChange: this.wake,
     });
     this.stopWatchingRequests = watchLocalRequests(config.dataDir, clock, () => this.operationTracker.update());
+    this.trials = new BundleTrials({
+      ...site,
+      fleet: config.fleet,
+      site: config.site,
+      live: this.live,
+      trust: () => this.trust,
+      bundles: () => this.loop.runningBundles(),
+      viewOf: (bundle) => this.loop.viewOf(bundle),
+      isSuspended: (bundle) => this.operationTracker.message(bundle) !== null,
+      onChange: this.wake,
+    });
     this.facts = this.createFactsWatcher();
     this.hubSession = this.createHubSession();
     this.hub = new HubAccess({
@@ -232,6 +246,7 @@ export class Agent {
     (await this.actions)?.stop();
     this.stopWatchingRequests();
     this.operationTracker.stop();
+    this.trials.stop();
     this.live.close();
     backupLive.close();
     await this.hub.close();
@@ -257,7 +272,7 @@ export class Agent {
       hub: hub.status(formatOptional(store.lastAckAt())),
       networkSettings: this.network.report,
       held: this.hold.tracker.status(),
-      suspended: this.operationTracker.message(),
+      suspended: this.operationTracker.message() ?? describeSuspensions(this.trials.suspensions()),
       sources,
       sourcedAt: formatOptional(lastSuccessAt),
       latest: loop.latestReport(),
@@ -347,7 +362,8 @@ export class Agent {
         const { downNodes } = this.live.view();
         const pods = await listWorkloadPods(workloadNamespaces(this.loop.views()), { ...this.site, downNodes });
         const bundles = Array.from(this.loop.views(), ({ bundle, observed }) => {
-          return { bundle, observed, isSuspended: this.operationTracker.message(bundle) !== null };
+          const suspension = this.operationTracker.message(bundle) ?? this.trials.message(bundle);
+          return { bundle, observed, isSuspended: suspension !== null };
         });
         return siteObjects(bundles, pods);
       },
@@ -400,6 +416,7 @@ export class Agent {
       holdTracker: hold.tracker,
       ownerState: this.owner?.state,
       operationTracker: this.operationTracker,
+      trials: this.trials,
       crashCounter: this.crashCounter,
       crashFinder: this.crashFinder,
       imageLoop: this.images?.loop,

@@ -4,6 +4,7 @@ import { formatTimestamp, matchesAnyPattern } from "../../shared/contract/docume
 import type { Assignment, AssignmentSet } from "../../shared/contract/messages/assignment.ts";
 import { cutWaitingText } from "../../shared/contract/messages/blocked.ts";
 import type { AgentProblem, PreparedRevision } from "../../shared/contract/messages/report.ts";
+import type { ReportedSuspension } from "../../shared/contract/messages/suspension.ts";
 import { formatError } from "../../shared/errors.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import { SerialRunner } from "../../shared/process/serial-runner.ts";
@@ -63,6 +64,17 @@ export interface DecisionInputs {
   context: DecisionContext;
 }
 
+/** A person at a test site can try a change of a bundle, which the loop then leaves alone. */
+export interface Trials {
+  /** This is called before the bundles are reconciled, and does not throw. */
+  update(): Promise<void>;
+  /** Says who is trying the bundle, or returns null if nobody is. */
+  message(bundle: string): string | null;
+  suspensions(): ReportedSuspension[];
+  /** Returns the time in ms after which `update` must be called again, or null. */
+  wakeIn(): number | null;
+}
+
 export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   /** Returns the free disk space in bytes, or null if it is unknown. */
   freeBytes(): number | null;
@@ -72,6 +84,7 @@ export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   /** This is set if the owner of the site decides when a version starts. */
   ownerState?: (() => OwnerState) | undefined;
   operationTracker?: Pick<OperationTracker, "update" | "message" | "suspensions">;
+  trials?: Trials;
   crashCounter?: Pick<CrashCounter, "update" | "reported" | "lastLog">;
   crashFinder?: Pick<CrashFinder, "unreadable">;
   rootFollower?: RootFollower;
@@ -306,6 +319,7 @@ export class ReconcileLoop {
     // single bundle, there can be no conflict.
     if (bundles.size > 1) for (const bundle of bundles) this.updateOwnership(cycle, bundle, cycle.states.get(bundle));
     const namespaces = await this.followRoot(cycle, bundles);
+    await this.deps.trials?.update();
     const results = (await this.reconcileEach(cycle, bundles)).map((result) =>
       this.withRefusedRights(result, namespaces.get(result.bundleState.bundle) ?? []),
     );
@@ -448,7 +462,7 @@ export class ReconcileLoop {
   }
 
   private contextOf(cycle: Cycle, bundle: string, mode: Assignment["mode"]): DecisionContext {
-    const { store, adopt, boot, backupSync, operationTracker } = this.deps;
+    const { store, adopt, boot, backupSync, operationTracker, trials } = this.deps;
     const { trust, assignments: set, time, maintenanceHold, committed, ownership } = cycle;
     const item = set?.items.find((entry) => entry.bundle === bundle && entry.mode === mode);
     return {
@@ -462,7 +476,7 @@ export class ReconcileLoop {
       // in the cluster.
       maintenanceHold: mode === "run" ? maintenanceHold : null,
       owner: mode === "run" ? cycle.owner : undefined,
-      suspension: mode === "run" ? (operationTracker?.message(bundle) ?? null) : null,
+      suspension: mode === "run" ? (operationTracker?.message(bundle) ?? trials?.message(bundle) ?? null) : null,
       versionMarksKnown: backupSync.areVersionMarksKnown(),
       lostUpdate: backupSync.lostUpdate(bundle),
       committedByOthers: without(bundle, committed),
@@ -601,7 +615,7 @@ export class ReconcileLoop {
   }
 
   private siteFacts({ trust, assignments, time }: Pick<Cycle, "trust" | "assignments" | "time">) {
-    const { store, clock, boot, holdTracker, operationTracker } = this.deps;
+    const { store, clock, boot, holdTracker, operationTracker, trials } = this.deps;
     const [hold, owner] = [holdTracker.message(), this.deps.ownerState?.()];
     return {
       boot,
@@ -614,7 +628,7 @@ export class ReconcileLoop {
       now: clock.now(),
       synced: time.synced,
       holdReason: hold === null ? null : cutWaitingText(hold),
-      suspended: operationTracker?.suspensions() ?? [],
+      suspended: [...(operationTracker?.suspensions() ?? []), ...(trials?.suspensions() ?? [])],
       owner: owner && reportedOwner(owner, this.upcoming),
     } satisfies Partial<ReportInput>;
   }
@@ -624,7 +638,7 @@ export class ReconcileLoop {
     const states = new Map(store.bundleStates().map((state) => [state.bundle, state]));
     const bundles = [...this.bundles.values()].map((bundle) => bundle.wakeIn(states.get(bundle.bundle)));
     const delays = [...bundles, this.preparer.wakeIn(), hubSession.wakeIn(reportIntervalMs)];
-    delays.push(this.deps.rootFollower?.wakeIn() ?? null);
+    delays.push(this.deps.rootFollower?.wakeIn() ?? null, this.deps.trials?.wakeIn() ?? null);
     if (store.diskFailure() !== null || this.failures.size > 0) delays.push(RETRY_MS);
     // The hub learns from the report that the owner's window has opened or closed.
     const windowChange = this.deps.ownerState?.().window.changesAt ?? null;

@@ -10,6 +10,7 @@ import { AGENT_NAMESPACE, type Delegation, PRIVILEGED_KIND } from "../../shared/
 import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../shared/kubernetes/cluster-scoped-kinds.ts";
 import { type KubeObject, mayHaveOperator } from "../../shared/kubernetes/kube-object.ts";
+import { ANSWER_LEASE } from "../../shared/kubernetes/trial-leases.ts";
 import { cleanupRights } from "./cleanup-rights.ts";
 import { mayBeClusterWide, resourceGroups } from "./rbac-resources.ts";
 
@@ -39,6 +40,12 @@ const OWN_RULES: readonly Rule[] = [
   rule("", ["secrets"], ["get", "list", "watch", "create", "patch"], ["skerry-site"]),
   rule("coordination.k8s.io", ["leases"], READ_VERBS, ["skerry-hold"]),
   rule("coordination.k8s.io", ["leases"], ["get", "create", "patch"], ["skerry-agent"]),
+];
+
+/** The agent reads the Leases with which people ask for trials, and answers in one of its own. */
+const TRIAL_RULES: readonly Rule[] = [
+  rule("coordination.k8s.io", ["leases"], ["list", "watch"]),
+  rule("coordination.k8s.io", ["leases"], ["get", "create", "patch"], [ANSWER_LEASE.name]),
 ];
 
 /** With these kinds, the agent can already start any Pod, so `POD_RULES` add little power. */
@@ -94,7 +101,8 @@ export function rbacFor(
     extent === "all"
       ? [rule("", ["nodes"], READ_VERBS), rule("", ["nodes/stats"], ["get"])]
       : [rule("", ["nodes"], ["get", "list"])];
-  const rulesByNamespace = new Map<string, Rule[]>([[AGENT_NAMESPACE, [...OWN_RULES]]]);
+  const ownRules = [...OWN_RULES, ...(extent === "all" ? TRIAL_RULES : [])];
+  const rulesByNamespace = new Map<string, Rule[]>([[AGENT_NAMESPACE, ownRules]]);
   const isClusterWide = (kind: string) => CLUSTER_SCOPED_KINDS.has(kind) || clusterWide.includes(kind);
   for (const { pattern, namespaces, kinds } of delegations) {
     const namespacedKinds = kinds.filter((kind) => !isClusterWide(kind));

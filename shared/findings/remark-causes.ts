@@ -129,7 +129,10 @@ export const REMARK_CAUSES = {
     label: "suspended",
     delaysBundles: true,
     what: ({ facts }, now) => withLocalTimes(describeSuspension(facts), now),
-    title: ({ sites, first }) => `${first.bundle ?? "Every bundle"} is suspended at ${sites}`,
+    title: ({ sites, first, findings }) =>
+      findings.every(({ facts }) => facts.by === "trial")
+        ? `A change of ${first.bundle} is being tried at ${sites}`
+        : `${first.bundle ?? "Every bundle"} is suspended at ${sites}`,
     differsBySite: true,
   }),
   withheld: siteRow({

@@ -37,7 +37,11 @@ export function whyNoRestart(workload: KubeObject): string | null {
 }
 
 /** Works like `kubectl rollout restart`, so the controller replaces the Pods as in an update. */
-export async function restartWorkload(live: KubeObject, ref: ObjectRef, kube: Pick<Kube, "apply">): Promise<void> {
+export async function restartWorkload(
+  live: KubeObject,
+  ref: ObjectRef,
+  kube: Pick<Kube, "apply">,
+): Promise<KubeObject> {
   const { apiVersion, kind, namespace, name } = ref;
   // The resource version is always a new value, even if the clock is wrong.
   const annotations = { [ANNOTATION]: String(live.metadata["resourceVersion"]) };
@@ -47,7 +51,7 @@ export async function restartWorkload(live: KubeObject, ref: ObjectRef, kube: Pi
     metadata: { name, namespace } satisfies Metadata,
     spec: { template: { metadata: { annotations } } } satisfies Pick<AsJson<V1DeploymentSpec>, "template">,
   };
-  await kube.apply(patch, { manager: MANAGER, force: true, dryRun: false });
+  return (await kube.apply(patch, { manager: MANAGER, force: true, dryRun: false })).object;
 }
 
 /**

@@ -26,7 +26,7 @@ import {
 } from "../facts/evidence.ts";
 import { completionsOf, type History, stopsReaching } from "../facts/history.ts";
 import { passedRecord } from "../facts/passed-record.ts";
-import { hasSafeguard, keepsVersions } from "../model/purpose.ts";
+import { hasSafeguard, isRollbackRun, keepsVersions } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
 import {
   isFinal,
@@ -44,7 +44,7 @@ import type { TakeSlot } from "./pace.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import { lastGoodCommit } from "./revert-destination.ts";
 import { waitForStep } from "./steps.ts";
-import { waitForHold } from "./wait-for-hold.ts";
+import { urgentWaitForHold, waitForHold } from "./wait-for-hold.ts";
 import { waitForOwner } from "./wait-for-owner.ts";
 import { waitForPace } from "./wait-for-pace.ts";
 import { takeoverWait } from "./wait-for-takeover.ts";
@@ -201,8 +201,9 @@ function checkPrepared(applicant: Applicant): Wait | null {
   return needsDryRun && !isReady(run, progress, site) ? { reason: "not-ready" } : null;
 }
 
-function checkNotHeld({ site }: Applicant): Wait | null {
-  return waitForHold(site);
+function checkNotHeld({ owner: { run }, site }: Applicant): Wait | null {
+  const isUrgent = isRollbackRun(run) || rulesOf(run).lane === "emergency";
+  return isUrgent ? urgentWaitForHold(site) : waitForHold(site);
 }
 
 function checkWindowOpen(applicant: Applicant): Wait | null {

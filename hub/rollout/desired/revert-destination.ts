@@ -21,7 +21,7 @@ import { revertFactsOf } from "../status/revert-facts.ts";
 import { recordAfterRevert, whyNewestIsRefused } from "./kept-values.ts";
 import { isOriginOf, isPastRemoval, selects } from "./membership.ts";
 import { unmetRequirementAt } from "./requirements.ts";
-import { waitForHold } from "./wait-for-hold.ts";
+import { urgentWaitForHold } from "./wait-for-hold.ts";
 
 /** Says where the revert of `run` sends a site, or why the site stays and needs a person. */
 export type RollbackPlan = { run: AnyRun } & ((Destination & { waits: Wait | null }) | NoRollback);
@@ -96,7 +96,7 @@ export function waitsAfterRestore(site: SiteState, facts: BundleFacts): boolean 
 function rollbackAfterHold(site: SiteState, facts: BundleFacts): RollbackPlan | null {
   const { member, bundle, sent } = site;
   const good = lastGoodCommit(site, facts);
-  const hold = waitForHold(site);
+  const hold = urgentWaitForHold(site);
   if (good === undefined || hold === null) return null;
   const run = revertOf(commitsOf(member.site, bundle).at(-1) as Commit, site, facts);
   const target = targetOf(good, sent, facts);
@@ -117,7 +117,7 @@ function isHaltedByRollbackRun({ id, rollout }: AnyRun, facts: BundleFacts): boo
 
 function whyRollbackWaits(site: SiteState, { hub }: BundleFacts): Wait | null {
   const { member, sent } = site;
-  const hold = waitForHold(site);
+  const hold = urgentWaitForHold(site);
   if (hold !== null) return hold;
   // The report may come from a restored hub's backup, and the site may run another version by now.
   const [acknowledged = 1] = member.site.report?.body.assignment ?? [];

@@ -1,3 +1,4 @@
+import { suspensionsOf } from "../../../shared/contract/messages/suspension.ts";
 import { holdOfBundle, holdReason, type SiteState } from "../facts/evidence.ts";
 import type { Wait } from "../model/wait.ts";
 
@@ -5,4 +6,11 @@ import type { Wait } from "../model/wait.ts";
 export function waitForHold({ member, bundle }: SiteState): Wait | null {
   if (holdOfBundle(member.site, bundle) === null) return null;
   return { reason: holdReason(member.site) === null ? "suspended" : "held" };
+}
+
+/** A revert or an emergency does not wait for a trial, because the site then ends the trial. */
+export function urgentWaitForHold(site: SiteState): Wait | null {
+  const { member, bundle } = site;
+  const hasOnlyTrials = suspensionsOf(member.site.report?.body, bundle).every(({ by }) => by === "trial");
+  return hasOnlyTrials && holdReason(member.site) === null ? null : waitForHold(site);
 }

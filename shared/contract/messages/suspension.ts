@@ -13,12 +13,15 @@ export const SUSPENSION_NOTE_MAX_LENGTH = 200;
 export const reportedSuspension = z.object({
   /** If this is absent, all bundles are suspended. */
   bundle: z.optional(dnsLabel),
-  by: openEnum(["hub", "site"]),
+  /** With `trial`, `note` names the person who runs `skerry try`, and renews the suspension. */
+  by: openEnum(["hub", "site", "trial"]),
   note: z.string().check(z.maxLength(SUSPENSION_NOTE_MAX_LENGTH)),
   /** The total length of the suspension, not the remaining time. */
   seconds: count,
   /** Absent if the site's clock was not synchronised when the suspension began. */
   until: z.optional(timestamp),
+  /** Is set while the site goes back from a trial to its signed version. */
+  isEnding: z.optional(z.literal(true)),
 });
 export type ReportedSuspension = z.infer<typeof reportedSuspension>;
 
@@ -34,7 +37,9 @@ export function suspensionsOf(
  * Returns a text such as
  * `pos is suspended until 2026-11-02T10:00:00Z by the hub: the printer hangs (ada)`.
  */
-export function describeSuspension({ bundle, by, note, seconds, until }: ReportedSuspension): string {
+export function describeSuspension({ bundle, by, note, seconds, until, isEnding }: ReportedSuspension): string {
+  if (by === "trial" && isEnding) return `the site is undoing the trial of ${bundle} by ${note}`;
+  if (by === "trial") return `${note} is trying a change of ${bundle}`;
   const end = until === undefined ? `for ${formatDuration(seconds)}` : `until ${until}`;
   const side = by === "hub" ? "by the hub" : "by people at the site";
   return `${bundle ?? "every bundle"} is suspended ${end} ${side}${note === "" ? "" : `: ${note}`}`;

@@ -42,10 +42,12 @@ const OWN = [
   "skerry-system /secrets[skerry-site] get,list,watch,create,patch",
   "skerry-system coordination.k8s.io/leases[skerry-hold] get,list,watch",
   "skerry-system coordination.k8s.io/leases[skerry-agent] get,create,patch",
+  "skerry-system coordination.k8s.io/leases list,watch",
+  "skerry-system coordination.k8s.io/leases[skerry-trials] get,create,patch",
 ];
 
 describe("the rights of an agent", () => {
-  it("without a delegation cover its backup, its hold and reading nodes", () => {
+  it("without a delegation cover its backup, its hold, trials and reading nodes", () => {
     expect(rights()).toEqual(OWN);
   });
 

@@ -33,6 +33,7 @@ export function assignedLoop(
     clock,
     cycle,
     stop: () => loop.stop(),
+    viewOf: (bundle: string) => loop.viewOf(bundle),
     report: () => loop.latestReport(),
     waiting: () => loop.waitingUpdates().map(({ shown }) => shown),
     assign: async (...next: Assignment[]) => {
