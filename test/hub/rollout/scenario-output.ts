@@ -4,7 +4,7 @@ import { noticesOf } from "../../../hub/rollout/status/notices.ts";
 import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
 import type { RunState } from "../../../hub/rollout/step.ts";
 import type { Plan } from "../../../shared/waves/plan.ts";
-import type { SetChange } from "./fake-hub.ts";
+import type { SetChange } from "./tables/table-hub.ts";
 
 /** What the scripts in test/golden/rollout print. */
 

@@ -1,6 +1,7 @@
 import { load } from "js-yaml";
 import { summariseHealth } from "../../../agent/observe/observe-object.ts";
 import type { Revision } from "../../../agent/store/store.ts";
+import { applyChanges } from "../../../hub/engine/apply-changes.ts";
 import { type FleetMember } from "../../../hub/fleet/site.ts";
 import { isFinal, type Run } from "../../../hub/rollout/model/run.ts";
 import type { RolloutChange } from "../../../hub/rollout/requests/apply-file.ts";
@@ -14,10 +15,10 @@ import { formatRef } from "../../../shared/kubernetes/kube-object.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
 import { type RunVerb, VERBS } from "../../../shared/run-verbs.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
-import { FakeHub } from "./fake-hub.ts";
 import { digestOf, memberOf, reportOf, specOf, targetOf, withReport } from "./samples.ts";
 import { describePlan, describeSet, describeSites, describeTurn } from "./scenario-output.ts";
 import { ScenarioSite } from "./scenario-site.ts";
+import { TableHub } from "./tables/table-hub.ts";
 
 /**
  * Runs the scripts in test/golden/rollout, which work like the interaction-driven tests of etcd's
@@ -44,20 +45,19 @@ import { ScenarioSite } from "./scenario-site.ts";
  *  disconnect ID            the broker reports that the site is gone
  *  lose-disk ID [record=N] [unacknowledged]
  *                           the site runs nothing; `record`: it is a new box with a newer site record
- *  completed ROLLOUT        another rollout completed with this version
  *  file TEXT                the rollout file is invalid or deleted
  *  pause|resume|approve|promote|skip|retry|revert|abort WHO [wave=W] [site=S] [run=R] REASON
  *  show-sites               prints outcomes and assignments
  *  show-rollback            prints what a rollback of the newest run would do
  */
 export class Scenario {
-  readonly hub = new FakeHub();
+  readonly hub = new TableHub(0);
   readonly #sites = new Map<string, ScenarioSite>();
   /** Events of commands, which the next step prints. */
   #notices: string[] = [];
-  /** The runs as the last step printed them. */
   /** The keys are `site digest`. */
   readonly #causes = new Map<string, { unhealthy: string; isLate?: true }>();
+  /** The runs as the last step printed them. */
   readonly #printed = new Map<string, Run>();
 
   run(commands: string): string {
@@ -108,11 +108,8 @@ export class Scenario {
       case "lose-disk":
         this.#loseDisk(args);
         return [];
-      case "completed":
-        this.hub.completeElsewhere(first, this.#runOf());
-        return [];
       case "file":
-        this.hub.change({
+        this.#changeFile({
           kind: "stopped",
           seen: { ...seenOf(this.#runOf().rollout, "broken"), refused: args.join(" ") },
           message: args.join(" "),
@@ -132,6 +129,12 @@ export class Scenario {
       default:
         return this.#act(oneOf(Object.keys(VERBS) as RunVerb[], command), args);
     }
+  }
+
+  #changeFile(change: RolloutChange): void {
+    const { hub } = applyChanges([change], this.hub.state(), this.hub.fleet, this.hub.now);
+    this.hub.runs = new Map(hub.runs);
+    this.hub.files = hub.files;
   }
 
   #act(verb: RunVerb, [who = "", ...words]: string[]): string[] {
@@ -182,7 +185,7 @@ export class Scenario {
         ...(startedBy !== undefined && { startedBy }),
         ...(words.includes("start") && { reason: "once more" }),
       };
-      this.hub.change({
+      this.#changeFile({
         kind: "start",
         seen: seenOf(rollout, seed),
         target,

@@ -5,8 +5,8 @@ import { applyVerb } from "../../../hub/rollout/requests/apply-verb.ts";
 import { refusalReason, type VerbCommand } from "../../../hub/rollout/requests/verb-rules.ts";
 import { REPORTED_STATES, type ReportItem } from "../../../shared/contract/messages/report.ts";
 import { fc } from "../../support/property.ts";
-import { FakeHub, resultOf } from "./fake-hub.ts";
 import { digestOf, memberOf, reportOf, runOf, specOf, targetOf, withReport } from "./samples.ts";
+import { resultOf, TableHub } from "./tables/table-hub.ts";
 
 const SITES = Array.from({ length: 7 }, (_, index) => `s-${index}`);
 const site = fc.constantFrom(...SITES);
@@ -21,7 +21,7 @@ const actions = fc.oneof(
 );
 type State = Pick<ReportItem, "state" | "healthyFor">;
 
-type Event = (hub: FakeHub) => void;
+type Event = (hub: TableHub) => void;
 
 const events: fc.Arbitrary<Event> = fc.oneof(
   {
@@ -96,24 +96,24 @@ const events: fc.Arbitrary<Event> = fc.oneof(
   },
   {
     weight: 1,
-    arbitrary: actions.map((action) => (hub: FakeHub) => act(hub, action)),
+    arbitrary: actions.map((action) => (hub: TableHub) => act(hub, action)),
   },
   {
     weight: 1,
-    arbitrary: fc.boolean().map((isPaused) => (hub: FakeHub) => {
+    arbitrary: fc.boolean().map((isPaused) => (hub: TableHub) => {
       hub.overrides = { fleetPauses: isPaused ? [by] : [] };
     }),
   },
 );
 
-function act(hub: FakeHub, action: VerbCommand): void {
+function act(hub: TableHub, action: VerbCommand): void {
   const facts = hub.facts();
   const [seen] = facts.current;
   if (seen === undefined || refusalReason(seen.run, action, seen.blockers) !== null) return;
   hub.runs.set(seen.run.id, applyVerb(seen.run, action, facts, hub.fleet).run);
 }
 
-function report(hub: FakeHub, id: string, state: State, version: number, acknowledges: boolean): void {
+function report(hub: TableHub, id: string, state: State, version: number, acknowledges: boolean): void {
   const member = hub.fleet.get(id);
   if (member === undefined) return;
   const set = hub.sets.get(id)?.set;
@@ -136,8 +136,8 @@ const rules = fc.record(
   { requiredKeys: [] },
 );
 
-function hubWithRun(more: object): FakeHub {
-  const hub = new FakeHub();
+function hubWithRun(more: object): TableHub {
+  const hub = new TableHub(0);
   for (const id of SITES.slice(0, 6)) hub.addSite(memberOf(id, id === "s-3" ? { ring: "lab" } : {}));
   const waves = [
     { name: "lab", sites: { ring: "lab" } },

@@ -28,7 +28,7 @@ const DAYS_AGO = { once: [3], often: [6, 4, 2], daily: [7, 6, 5, 4, 3, 2, 1] };
 
 const OF_SITE: Events<TableSite> = {
   "has a record": () => {},
-  opens: (site) => site.report(),
+  "(?:opens|reports)": (site) => site.report(),
   "(?:opens in the|moves) (north|south|west)": (site, region) => {
     site.changeRecord({ labels: { id: site.id, region } });
     site.report();
@@ -49,6 +49,15 @@ const OF_SITE: Events<TableSite> = {
   commits: (site) => advance(site, "committed"),
   fails: (site) => fail(site, "reverted"),
   "gets stuck": (site) => fail(site, "stuck"),
+  "gets stuck with (\\S+)": (site, name) => {
+    site.disk = new ScenarioSite();
+    site.disk.fail({ ...site.hub.version(name), record: 1 }, "unhealthy", "stuck", true);
+    site.accept();
+  },
+  "waits for a node": (site) => {
+    site.disk.update(site.update(), "verifying");
+    site.accept({ items: site.disk.item(0, 1).map((item) => ({ ...item, awaitedNode: "box-3" })) });
+  },
   "falls ill": (site) => {
     site.unhealthyObjects = 1;
     site.accept();
@@ -176,6 +185,7 @@ const OF_SITE: Events<TableSite> = {
   "is deleted": ({ hub, id }) => hub.fleet.delete(id),
   "is cloned": (site) => site.store({ cloned: { since: 0, connectedAt: 0 } }),
   "is held": (site) => site.store({ hold: { who: "ada", reason: "sale", at: 0 } }),
+  "is held on site": (site) => site.accept({ held: "stock-taking" }),
   "is suspended(?: for (\\w+))?": (site, bundle = "pos") => {
     site.suspended = [{ bundle, by: "hub", note: "an experiment", seconds: 7_200 }];
     site.accept();
@@ -210,6 +220,8 @@ const OF_FLEET: Events<TableFleet> = {
   },
   "apply gives (\\w+) (\\S+)(.*)": ({ hub }, rollout, name, settings) =>
     hub.commitFile(rollout, name, settings.split(" ").slice(1), { isOfApply: true }),
+  "ada gives (\\w+) (\\S+)(.*)": ({ hub }, rollout, name, settings) =>
+    hub.commitFile(rollout, name, settings.split(" ").slice(1), { startedBy: "ada" }),
   "(v\\S+) (.+)": ({ hub }, name, property) => hub.publish({ ...hub.version(name), ...lookUp(PROPERTIES, property) }),
   "(\\w+) names (\\S+)(.*)": ({ hub }, rollout, name, settings) =>
     hub.commitFile(rollout, name, settings.split(" ").slice(1)),
