@@ -20,6 +20,7 @@ export const REPLACEABLE: Functions = {
   "shared/waves/eligibility.ts": ["ineligibleReason"],
   "hub/rollout/facts/evidence.ts": ["hasAcknowledged", "freshUntil"],
   "hub/rollout/gates/passed-gate.ts": ["brokenGate"],
+  "hub/rollout/gates/trouble-gate.ts": ["troubleGate"],
   "hub/rollout/gates/wave-gate.ts": ["waveGate", "failureGate"],
   "hub/rollout/requests/apply-verb.ts": ["applyVerb"],
   "hub/rollout/progress/outcome.ts": ["nextProgress"],

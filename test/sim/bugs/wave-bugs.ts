@@ -3,6 +3,7 @@ import type * as desiredOf from "../../../hub/rollout/desired/desired-version.ts
 import type * as pace from "../../../hub/rollout/desired/pace.ts";
 import type * as evidence from "../../../hub/rollout/facts/evidence.ts";
 import type * as passedOf from "../../../hub/rollout/gates/passed-gate.ts";
+import type * as troubleOf from "../../../hub/rollout/gates/trouble-gate.ts";
 import type * as gateOf from "../../../hub/rollout/gates/wave-gate.ts";
 import type { Reason } from "../../../hub/rollout/model/reason.ts";
 import type * as wake from "../../../hub/rollout/progress/site-next-check.ts";
@@ -42,7 +43,11 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     name: "failures in earlier waves are ignored",
     breaks: ["gate"],
     often: ["bad-version"],
-    rollout: { ...AT_ONCE, waves: [{ name: "early", take: "50%", success: "34%" }, ...AT_ONCE.waves] },
+    rollout: {
+      ...AT_ONCE,
+      waves: [{ name: "early", take: "50%", success: "34%" }, ...AT_ONCE.waves],
+      failure: { over: "0%", minSample: 1 },
+    },
     functions: {
       "hub/rollout/gates/wave-gate.ts failureGate": (): typeof gateOf.failureGate => () => [],
     },
@@ -61,6 +66,8 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     },
     functions: {
       "hub/rollout/gates/passed-gate.ts brokenGate": (): typeof passedOf.brokenGate => () => [],
+      // The comparison looks at such a wave too, and would hold most of these runs.
+      "hub/rollout/gates/trouble-gate.ts troubleGate": (): typeof troubleOf.troubleGate => () => [],
     },
   },
   {

@@ -31,8 +31,6 @@ export interface Facts {
   readonly waited: ReadonlySet<string>;
   /** `site digest` of what sites have reported as committed, now or before. */
   readonly committedBy: ReadonlySet<string>;
-  /** By site: when a message about its presence arrived, if no new report has followed it. */
-  readonly mayBeOffline: ReadonlyMap<string, number>;
   /** By site and bundle: the seconds of its earlier healthy periods with its present revision. */
   readonly healthyBefore: ReadonlyMap<string, number>;
   /** Retired sites. */

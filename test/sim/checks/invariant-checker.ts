@@ -30,7 +30,6 @@ export class InvariantChecker implements Facts {
   readonly starts = new Map<string, number[]>();
   readonly begun = new Map<string, number>();
   readonly waited = new Set<string>();
-  readonly mayBeOffline = new Map<string, number>();
   readonly healthyBefore = new Map<string, number>();
   readonly committedBy = new Set<string>();
   readonly barred = new Set<string>();
@@ -109,7 +108,6 @@ export class InvariantChecker implements Facts {
   /** A message reaches the hub. Call the returned function when the hub confirms it. */
   arrives(site: string, kind: TopicKind, frame: Uint8Array): () => void {
     if (kind === "presence") {
-      this.mayBeOffline.set(site, this.now());
       for (const given of [...this.given.values()].flatMap((sites) => sites.get(site) ?? []))
         given.mayHaveDropped = true;
       return () => {};
@@ -145,7 +143,6 @@ export class InvariantChecker implements Facts {
     if (kind === "up/report" && (body as Report).number > (report?.body.number ?? 0)) {
       this.#addHealthyTime(site, report?.body, body as Report);
       report = { body: body as Report, confirmedAt };
-      if (arrivedAt > (this.mayBeOffline.get(site) ?? 0)) this.mayBeOffline.delete(site);
       for (const sites of this.given.values()) {
         const given = sites.get(site);
         if (given !== undefined) updateFromReport(given, report.body, { arrivedAt, confirmedAt });
@@ -265,7 +262,7 @@ export class InvariantChecker implements Facts {
     checkStart(this, before, run, "since" in phase ? phase.since : this.now());
     checkReadyGate(this, before?.phase, run);
     if (before === undefined) checkPlan(this, run);
-    else checkGate(this, before, run, "since" in phase ? phase.since : "at" in phase ? phase.at : this.now());
+    else checkGate(this, before, run);
   }
 
   fail(invariant: Invariant, words: string, about: readonly string[]): void {

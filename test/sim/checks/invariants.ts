@@ -2,7 +2,7 @@
 export const INVARIANTS = {
   authorised: "a site runs only versions that a run assigned to it",
   floor: "a site never runs a version below its floor",
-  gate: "a wave opens only if the gate before it has passed, and no earlier wave has broken since",
+  gate: "a wave passes only if one of its sites has soaked, and with no trouble that its file rules out",
   concurrent: "no more sites are updating than the pace allows",
   perMinute: "no more sites begin in a minute than the pace allows",
   stopped: "a run that is paused, aborted or superseded starts nothing, except to let a site catch up",
@@ -14,7 +14,7 @@ export const INVARIANTS = {
   after: "a run starts only after the rollouts in `after` have completed with its version, and their soak",
   apart:
     "two rollouts never update a site for the same bundle at once, and an older one takes no site from a newer one",
-  ready: "a site gets a version only if it is ready, and the first wave waits for enough such sites",
+  ready: "a site gets a version only if it is ready, and the first wave waits for such sites",
   held: "a held site starts and gets nothing new, and no hold lasts too long",
   window:
     "only an emergency, a return or the first installation of a stable version starts outside the window of a site",

@@ -1,7 +1,6 @@
 import type { Phase } from "../../../hub/rollout/model/run.ts";
-import { compareVersionOrder, durationMs, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
+import { compareVersionOrder, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import type { Report } from "../../../shared/contract/messages/report.ts";
-import { minCount } from "../../../shared/waves/percent.ts";
 import type { Facts, ObservedRun } from "./facts.ts";
 
 /** A return and an emergency skip the preparation. */
@@ -22,27 +21,16 @@ export function checkReady(checker: Facts, run: ObservedRun, site: string): void
     checker.fail("ready", `${run.id} assigns ${site} its version, and the site is ${said}`, [site, run.id]);
 }
 
-/** Counts the sites that were ready when the first wave opened, in favour of the hub. */
+/** The first wave needs a site that is ready, and with `ready: 100%` none that says it is not. */
 export function checkReadyGate(checker: Facts, before: Phase | undefined, run: ObservedRun): void {
-  const { phase, spec, sites } = run;
-  if (!asksFirst(run) || phase.kind !== "rolling" || checker.asks.promoting.has(run.id)) return;
+  if (!asksFirst(run) || run.phase.kind !== "rolling" || checker.asks.promoting.has(run.id)) return;
   if (before !== undefined && before.kind !== "planned" && before.kind !== "preparing") return;
-  let ready = 0;
-  let counted = 0;
-  for (const [site, { since, outcome }] of sites) {
-    if (checker.barred.has(site) || checker.asks.skipped.has(`${run.id} ${site}`) || run.joined.has(site)) continue;
-    const heard = checker.heard.get(site);
-    const said = readiness(heard?.report?.body, run);
-    if (said === "ready") ready += 1;
-    const silentFor = phase.since - Math.max(heard?.confirmedAt ?? 0, since);
-    const maySayYet = outcome === "preparing" && silentFor < durationMs(spec.site.offlineAfter);
-    if (said === "ready" || said === "not ready" || maySayYet) counted += 1;
-  }
-  const needed = Math.max(1, minCount(spec.prepare?.ready ?? "100%", counted));
-  if (ready < needed)
-    checker.fail("ready", `the first wave of ${run.id} opens, ${ready} of ${counted} are ready, not ${needed}`, [
-      run.id,
-    ]);
+  const said = [...run.sites.keys()]
+    .filter((site) => !checker.barred.has(site) && !checker.asks.skipped.has(`${run.id} ${site}`))
+    .filter((site) => !run.joined.has(site))
+    .map((site) => readiness(checker.heard.get(site)?.report?.body, run));
+  if (!said.includes("ready") || (run.spec.prepare?.ready === "100%" && said.includes("not ready")))
+    checker.fail("ready", `the first wave of ${run.id} opens, and its sites are: ${said.join(", ")}`, [run.id]);
 }
 
 function readiness(report: Report | undefined, { target }: ObservedRun): "ready" | "not ready" | "silent" | "ahead" {

@@ -1,4 +1,3 @@
-import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import type { Facts, ObservedRun } from "./facts.ts";
 
 const MINUTE_MS = 60_000;
@@ -16,14 +15,6 @@ export function checkWindow(checker: Facts, { id, purpose, spec }: ObservedRun, 
   const minute = minutesSinceOpening(checker, window.zone, site, at);
   if (minute >= FOR)
     checker.fail("window", `${id} assigns ${site} its version ${minute - FOR} minutes after the window`, [site, id]);
-}
-
-/** Looks only at the first window of the file. */
-export function hasWindowClosed(checker: Facts, { spec }: ObservedRun, site: string, at: number): boolean {
-  const [window] = spec.windows ?? [];
-  return (
-    window !== undefined && minutesSinceOpening(checker, window.zone, site, at) * MINUTE_MS >= durationMs(window.for)
-  );
 }
 
 function minutesSinceOpening(checker: Facts, zone: string, site: string, at: number): number {
