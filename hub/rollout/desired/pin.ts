@@ -2,11 +2,12 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Pin } from "../../fleet/site.ts";
 import { type BundleFacts, isFromBackup, lastRunOf } from "../facts/bundle-facts.ts";
-import { holdOfBundle, requestFor, type SiteState } from "../facts/evidence.ts";
+import { requestFor, type SiteState } from "../facts/evidence.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
 import { rolloutOf } from "../model/run-id.ts";
 import { usableRecord } from "./revert-destination.ts";
+import { holdOfUrgentChange } from "./wait-for-hold.ts";
 
 export function activePin({ asked }: SiteState): Pin | undefined {
   return asked?.pin?.ended ? undefined : asked?.pin;
@@ -15,7 +16,8 @@ export function activePin({ asked }: SiteState): Pin | undefined {
 /** Returns null while a hold or a restore keeps the site on its current version. */
 export function pinnedRevision(pin: Pin, site: SiteState, facts: BundleFacts): Revision | null {
   const { member, bundle } = site;
-  if (holdOfBundle(member.site, bundle) !== null || isFromBackup(pin.term, rolloutOf(pin.run), facts)) return null;
+  if (holdOfUrgentChange(member.site, bundle) !== null || isFromBackup(pin.term, rolloutOf(pin.run), facts))
+    return null;
   const { target, run } = pin;
   const request = requestFor(site, run, target);
   const record = Math.max(request?.record ?? 0, pinnedRecord(pin, site, facts));

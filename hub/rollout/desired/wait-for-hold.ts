@@ -1,4 +1,5 @@
 import { suspensionsOf } from "../../../shared/contract/messages/suspension.ts";
+import type { Site } from "../../fleet/site.ts";
 import { holdOfBundle, holdReason, type SiteState } from "../facts/evidence.ts";
 import type { Wait } from "../model/wait.ts";
 
@@ -9,8 +10,11 @@ export function waitForHold({ member, bundle }: SiteState): Wait | null {
 }
 
 /** A revert or an emergency does not wait for a trial, because the site then ends the trial. */
+export function holdOfUrgentChange(site: Site, bundle: string): string | null {
+  const hasOnlyTrials = suspensionsOf(site.report?.body, bundle).every(({ by }) => by === "trial");
+  return hasOnlyTrials ? holdReason(site) : holdOfBundle(site, bundle);
+}
+
 export function urgentWaitForHold(site: SiteState): Wait | null {
-  const { member, bundle } = site;
-  const hasOnlyTrials = suspensionsOf(member.site.report?.body, bundle).every(({ by }) => by === "trial");
-  return hasOnlyTrials && holdReason(member.site) === null ? null : waitForHold(site);
+  return holdOfUrgentChange(site.member.site, site.bundle) === null ? null : waitForHold(site);
 }

@@ -8,8 +8,9 @@ import type { FleetMember } from "../../fleet/site.ts";
 import { exclusion, ownerOf, stableRunFor } from "../desired/membership.ts";
 import { activePin } from "../desired/pin.ts";
 import { type Destination, restoresOlderValues } from "../desired/revert-destination.ts";
+import { holdOfUrgentChange } from "../desired/wait-for-hold.ts";
 import { type BundleFacts, factsOfBundle, newestOfFile, type RunFacts, targetOf } from "../facts/bundle-facts.ts";
-import { holdOfBundle, isVisited, type SiteState, siteState } from "../facts/evidence.ts";
+import { isVisited, type SiteState, siteState } from "../facts/evidence.ts";
 import { isStopped } from "../model/run.ts";
 import { withRuns } from "./apply-file.ts";
 import type { VersionObjects } from "./orphaned-objects.ts";
@@ -126,6 +127,6 @@ function laterVersion(site: SiteState, to: Target, { rollout }: RunFacts, facts:
 function whatItWaitsFor(site: SiteState): Outlook["waitsFor"] {
   const { member, bundle } = site;
   if (isVisited(site)) return "drive";
-  if (holdOfBundle(member.site, bundle) !== null) return "hold";
+  if (holdOfUrgentChange(member.site, bundle) !== null) return "hold";
   return member.site.presence === "offline" ? "connection" : undefined;
 }

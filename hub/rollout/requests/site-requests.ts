@@ -10,6 +10,7 @@ import { asServedByDrive } from "../desired/drive-outcome.ts";
 import { ownerOf } from "../desired/membership.ts";
 import { activePin } from "../desired/pin.ts";
 import { lastKnownGood, restoresOlderValues } from "../desired/revert-destination.ts";
+import { holdOfUrgentChange } from "../desired/wait-for-hold.ts";
 import { isOfFleet, isPausing } from "../facts/blockers.ts";
 import { type BundleFacts, lastRunOf, targetOf } from "../facts/bundle-facts.ts";
 import {
@@ -56,7 +57,7 @@ export function revertSite(site: SiteState, facts: BundleFacts, versions: readon
   if (sent !== undefined && versionKey(sent) !== versionKey(item)) {
     throw refuse("it does not run the version that it is assigned");
   }
-  const held = holdOfBundle(member.site, bundle);
+  const held = holdOfUrgentChange(member.site, bundle);
   if (held !== null) throw refuse(`it is held: ${held}`);
   const run = owner?.run ?? lastRunOf(facts, rolloutOf(sent?.run ?? ""));
   const from = targetOf(item, sent, facts);

@@ -2,6 +2,7 @@
 
 import { formatTimestamp, shortenDigest } from "../../../shared/contract/documents/schema-types.ts";
 import { describeBlocked, runningProblem } from "../../../shared/contract/messages/blocked.ts";
+import { suspensionsOf } from "../../../shared/contract/messages/suspension.ts";
 import { type Finding } from "../../../shared/findings/causes.ts";
 import { groupOf } from "../../../shared/findings/state-groups.ts";
 import { ownValue } from "../../../shared/own-value.ts";
@@ -222,8 +223,11 @@ function unfinishedUpdate(member: FleetMember, bundle: string): Finding {
   return { cause: item.state === "reverting" ? "rolling-back" : "updating", bundle, words, since: item.since };
 }
 
+/** A crash during a trial concerns only the person who tries the change, and must alert nobody. */
 function unhealthyObjects({ member: { site }, notable }: SiteFacts): readonly Finding[] {
-  return notable.filter(isUnhealthy).map((item) => {
+  const isTried = (bundle: string) => suspensionsOf(site.report?.body, bundle).some(({ by }) => by === "trial");
+  const unhealthy = notable.filter((item) => isUnhealthy(item) && !isTried(item.bundle));
+  return unhealthy.map((item) => {
     const { bundle } = item;
     const blocked = site.report?.body.blocked?.find((entry) => entry.bundle === bundle);
     const since = unhealthySince(site, bundle);
