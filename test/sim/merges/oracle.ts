@@ -81,7 +81,10 @@ export class Oracle {
 
   constructor(scene: Scene) {
     this.scene = scene;
-    for (const version of scene.versions) this.#contents.set(version, []);
+    for (const version of scene.versions) {
+      this.#contents.set(version, []);
+      this.#completed.add(version);
+    }
     for (const { name, version } of scene.rollouts) this.#named.set(name, new Set([version]));
   }
 
