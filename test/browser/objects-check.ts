@@ -64,7 +64,7 @@ export const OBJECTS_CHECKS: readonly Check[] = [
         const text = await page.locator(".tree").innerText();
         assert.match(
           text,
-          /x2v7k Running, 0 of 1 ready, 17 restarts CrashLoopBackOff: Error \(exit code 1\): <img src=x/,
+          /x2v7k Running, 0 of 1 ready, 17 restarts\nCrashLoopBackOff: Error \(exit code 1\): <img src=x/,
         );
         assert.match(text, /h7x2p Succeeded\n/);
         assert.match(text, /9 more Pods/);

@@ -36,8 +36,12 @@ export const OFFER_CHECKS: readonly Check[] = [
         hub.people.set(hash, { name: role, hash, roles: [role], emails: [], createdAt: 0 });
         const extraHTTPHeaders = { authorization: `Bearer ${role}` };
         const page = await stage.open({ extraHTTPHeaders }, "sites/s-0001?open=objects-pos");
+        // This tab needs the same answer of the hub as the buttons.
+        await page.getByRole("link", { name: "Compare" }).click();
+        await page.locator("[aria-current]", { hasText: "Compare" }).waitFor();
+        await counts(page.locator(".loading"), 0);
+        await page.goBack();
         await page.getByText("till-5d9c8b7f64-x2v7k").waitFor();
-        await page.getByRole("heading", { name: "Connection" }).waitFor();
         return page;
       };
       await counts((await openAs("viewer")).getByRole("button", { name: OPERATIONS }), 0);
@@ -56,6 +60,13 @@ export const OFFER_CHECKS: readonly Check[] = [
       await counts(page.getByRole("button", { name: OPERATIONS }), 0);
       assert.deepEqual(await axeViolations(page), []);
       await stage.shot(page, "site-queued");
+    },
+  },
+  {
+    what: "the page of an unknown rollout does not claim that its file is missing, because a role may hide it",
+    run: async (stage) => {
+      const page = await stage.open({}, "rollouts/pos-south");
+      await page.getByText("has no rollouts/pos-south.yaml, or you may not see it").waitFor();
     },
   },
   {

@@ -46,12 +46,18 @@ export function RunButtons({ page, canRevertBundle }: { page: RunPage; canRevert
           <ul>
             {others.map((verb) => (
               <li key={verb}>
-                {button(verb, `small verb-${verb}`)} <Prose text={verbEffect(run, verb)} />
+                {button(verb, `small verb-${verb}`)}{" "}
+                <span>
+                  <Prose text={verbEffect(run, verb)} />
+                </span>
               </li>
             ))}
             {run.notNow.map(({ verb, why }) => (
               <li key={verb} class="quiet">
-                <b>{VERB[verb]}</b> Not possible now: <Prose text={why} />
+                <b>{VERB[verb]}</b>{" "}
+                <span>
+                  Not possible now: <Prose text={why} />
+                </span>
               </li>
             ))}
           </ul>

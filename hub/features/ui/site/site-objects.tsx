@@ -174,7 +174,7 @@ function PodRow({ pod, sign: { icon, tone } }: { pod: Pod; sign: Label }) {
   return (
     <li class={`tone-${tone}`}>
       <Icon name={icon} /> <code>{pod.name}</code> <span class="object-health">{podText(pod)}</span>
-      {pod.reason !== null && <span class="reason"> {pod.reason}</span>}
+      {pod.reason !== null && <span class="reason object-reason">{pod.reason}</span>}
     </li>
   );
 }
