@@ -73,6 +73,8 @@ export class Oracle {
   /** Has, by rollout, the marks that people have stopped there. */
   readonly #stopped = new Map<string, Set<string>>();
   readonly #stoppedVersions = new Set<string>();
+  /** A revert may stop only the newest version, if no completed one is left to which it can return. */
+  readonly #mayBeSpared = new Set<string>();
   /** The runs of these versions have completed in some rollout. */
   readonly #completed = new Set<string>();
   /** An abort leaves a site its content, and the rollback of the next version returns it to that. */
@@ -191,8 +193,8 @@ export class Oracle {
     for (const each of [version, ...marksIn(text)]) this.#named.get(name)?.add(each);
     // An abort stops one version, so a person may still roll back to an unfinished one before it.
     const { versions } = this.scene;
-    if (versions.indexOf(version) > versions.indexOf(before.version) && !this.#stoppedVersions.has(version))
-      this.askedFor(version);
+    const isSpared = !this.#stoppedVersions.has(version) || this.#mayBeSpared.has(version);
+    if (versions.indexOf(version) > versions.indexOf(before.version) && isSpared) this.askedFor(version);
     // No message decides that, so the same content may also return under a new number.
     const hasSameContent = (each: string): boolean => this.contentOf(each).join() === this.contentOf(version).join();
     if (version !== before.version && this.rollbackTargets(name).some(hasSameContent)) this.askedFor(version);
@@ -262,10 +264,10 @@ export class Oracle {
       const passed = this.scene.versions.slice(this.scene.versions.indexOf(version));
       const isKept = (each: string): boolean => contents.every((marks) => marks.join() === this.contentOf(each).join());
       const back = passed.findIndex((each, index) => index > 0 && isKept(each));
-      // A revert stops only one version too, if no completed one is left to which it could return.
-      const stopsOne = isAborted || (named === version && proven.length === 0);
-      const count = stopsOne ? 1 : back === -1 ? passed.length : back;
+      const count = isAborted ? 1 : back === -1 ? passed.length : back;
       for (const each of passed.slice(0, count)) this.#stoppedVersions.add(each);
+      if (named === version && proven.length === 0)
+        for (const each of passed.slice(1, count)) this.#mayBeSpared.add(each);
     }
   }
 
