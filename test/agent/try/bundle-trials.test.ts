@@ -39,7 +39,12 @@ async function testSite(objects = [settings("1"), till()], more: Partial<BundleM
   const now = { trust: isLab ? site.trust : SHOP, assigned: site.shelve(1, objects, more) };
   const startAgent = () => {
     const trials = new BundleTrials({
-      ...{ kube, clock, store: site.cache, live: site.live(), log: quiet, random: () => 0 },
+      kube,
+      clock,
+      store: site.cache,
+      live: site.live(),
+      log: quiet,
+      random: () => 0,
       fleet: "shops",
       site: "s-1",
       trust: () => now.trust,
@@ -72,7 +77,16 @@ async function testSite(objects = [settings("1"), till()], more: Partial<BundleM
   };
   await until(() => expect(site.state()).toBe("committed 1.0.0"));
   return {
-    ...{ site, kube, clock, now, until, answer, trial, request, write, announce },
+    site,
+    kube,
+    clock,
+    now,
+    until,
+    answer,
+    trial,
+    request,
+    write,
+    announce,
     reported: () => agent.loop.report()?.suspended,
     tryOut: async (...changed: KubeObject[]) => {
       await announce(changed.map(refOf));
