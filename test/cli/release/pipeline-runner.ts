@@ -86,8 +86,10 @@ function startJob(fleet: JobFleet, job: Job, isShallow: boolean) {
  * A pull request gets neither the secrets of an environment nor protected variables. Each signing
  * key is limited to one environment, unless `env` sets it for all.
  */
-function readable({ name, set }: Job, environment: string | undefined): Variables {
-  const limits: Variables = { SKERRY_RELEASE_KEY: "release", SKERRY_SECOND_KEY: "second", SKERRY_SITE_KEY: "sites" };
+function readable({ name, set }: Job, environment: string | undefined, limitsReleaseKey = true): Variables {
+  const limits: Record<string, string> = { SKERRY_SECOND_KEY: "second", SKERRY_SITE_KEY: "sites" };
+  // With GitLab's pipelines of 0.13.0 and before, people have set this key for all environments.
+  if (limitsReleaseKey) limits["SKERRY_RELEASE_KEY"] = "release";
   const isHidden = (variable: string): boolean =>
     (name === "check" && /^SKERRY_(RELEASE|PUSH)_/.test(variable)) || (limits[variable] ?? environment) !== environment;
   return Object.fromEntries(Object.entries(set).filter(([variable]) => !isHidden(variable)));
@@ -155,7 +157,7 @@ async function runAtGitLab(fleet: JobFleet, job: Job): Promise<JobResult> {
   const environment = typeof settings.environment === "object" ? settings.environment.name : settings.environment;
   const { clone, result, shell } = startJob(fleet, job, variables?.["GIT_DEPTH"] !== "0");
   // Keys are variables of the type File.
-  const set = Object.entries(readable(job, environment)).map(([name, value]) => {
+  const set = Object.entries(readable(job, environment, "skerry-second" in jobs)).map(([name, value]) => {
     if (!name.endsWith("_KEY")) return [name, value];
     writeFileSync(join(clone.base, name), value);
     return [name, join(clone.base, name)];
