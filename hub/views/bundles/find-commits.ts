@@ -153,9 +153,11 @@ function stagesOf(commit: string, folders: Folders | undefined, facts: Facts): S
     const built = new Set(
       sourcesOf(bundle, snapshot).flatMap((each) => (follows(each.commit) && paths?.has(each.path) ? each.digest : [])),
     );
+    // A merge that edits the file too starts a run of the old version, before the job has released.
+    const isOnlyOfFile = (run: AnyRun): boolean => built.size > 0 && run.commit === commit;
     // A change of the rollout file is in all later runs, unless one of them is a rollback.
     const hasCommit = (run: AnyRun): boolean =>
-      isOwn(run) ||
+      (isOwn(run) && !isOnlyOfFile(run)) ||
       (isOfContent ? built.has(shortenDigest(run.target.digest)) : follows(run.commit) && !isRollbackRun(run));
     const targets = new Set(
       runs.filter(hasCommit).map(({ target }) => `${shortenDigest(target.digest)} ${target.values}`),

@@ -13,7 +13,7 @@ const COMMITS = [
 const image = (ref: string) => ({ ref: `registry.example.com/shops/${ref}`, digest: `sha256:${"1".repeat(64)}` });
 
 /** The lab's clock begins at 08:00. 1.1.0 soaks at one site, and 1.2.0 waits for its run. */
-async function withWaitingVersion() {
+async function withWaitingVersion(firstRunBy?: string) {
   const lab = new ShopLab();
   lab.addSite("s-1", { ring: "lab" });
   lab.addSite("s-2", { ring: "shop" });
@@ -31,7 +31,9 @@ async function withWaitingVersion() {
   publish(2, OF_ADA, "till:1.5.0");
   publish(3, LOCKED, "till:1.6.0");
   await lab.start();
+  if (firstRunBy !== undefined) lab.repository.changed.set("rollouts/pos.yaml", { commit: firstRunBy, ...author });
   await lab.release("1.0.0");
+  lab.repository.changed.delete("rollouts/pos.yaml");
   const site = { deadline: "60s", offlineAfter: "5s", reportEvery: "5s" };
   const file = JSON.stringify({ kind: "Rollout/v1", bundle: "pos", version: "1.1.0", sites: {}, site });
   const list = formatWaitingFile({ waiting: [{ version: "1.2.0", merges: [OF_BOB] }], waited: [] }) ?? "";
@@ -69,6 +71,11 @@ test("a site has a merge, or gets it with its wave", async () => {
   expect(await at(last)).toContain(`${last} gets it in pos at 09:00 at the earliest, in wave "`);
   expect(await at("s-9")).toContain("no site");
   expect(await ask("rollout", "ls", "--site", "s-1")).toContain("--site needs --commit");
+});
+
+test("a merge that also edits the rollout file is not at the sites of the old version", async () => {
+  const { ask } = await withWaitingVersion(OF_ADA);
+  expect(await ask("rollout", "ls", "--commit", "VAT")).toContain("It runs at 1 of 2 sites.");
 });
 
 test("the title and the changed image stand beside the version", async () => {
