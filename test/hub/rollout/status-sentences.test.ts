@@ -242,7 +242,12 @@ it.each<[string, RunOutlook | Reason, RegExp, Partial<Details>?]>([
     /2 of 3 sites have confirmed the rollback/,
     { hasUnchangedSites: true },
   ],
-  ["a rollback names its version", reverted(), /have rolled back to 1\.1\.0/, { rolledBackTo: ["1.1.0"] }],
+  [
+    "a revert in Git names the version of its rollback",
+    reverted({ because: byFile("the file went back") }),
+    /have rolled back to 1\.1\.0/,
+    { rolledBackTo: ["1.1.0"] },
+  ],
   ["a revert says if it has changed no site", reverted({ back: 0, of: 0 }), /No site has to roll back/],
   ["a revert names a Job that ran", reverted({ jobs: [{ job: "migrate", sites: 1 }] }), /undo Job migrate\.$/],
   [
