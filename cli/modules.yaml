@@ -101,6 +101,7 @@ build:
   - content/helm-run.ts
   - content/helm-templates.ts
   - content/helm-variables.ts
+  - content/hotfix-base.ts
   - content/hotfix-files.ts
   - content/input-limits.ts
   - content/kustomize-inputs.ts
@@ -264,6 +265,7 @@ checks:
   - findings.ts
   - images.ts
   - losses.ts
+  - lost-fix.ts
   - moves/check-moves.ts
   - moves/diff-notes.ts
   - moves/find-moves.ts
@@ -326,6 +328,7 @@ plan:
   - versions/choose-versions.ts
   - versions/earlier-digests.ts
   - versions/file-moves.ts
+  - versions/lend-rollouts.ts
   - versions/rollout-text.ts
   - versions/tracked-rollout.ts
   - versions/version-numbers.ts

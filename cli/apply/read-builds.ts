@@ -76,7 +76,10 @@ export async function readFolder(
     const mergedLock = await lockAsMerged(reading, build);
     return { build: { ...(await withSourceFacts(reading, build, rollouts)), mergedLock }, rollouts };
   });
-  return { folder: { ...folder, build: read?.build }, rollouts: read?.rollouts ?? [] };
+  const { build, rollouts = [] } = read ?? {};
+  if (folder.hotfix === undefined) return { folder: { ...folder, build }, rollouts };
+  const pasts = new Map(rollouts.map(({ name, past }) => [name, past]));
+  return { folder: { ...folder, build, hotfix: { ...folder.hotfix, pasts } }, rollouts: [] };
 }
 
 function filesReadFromMain({ signing, changed }: Reading, { path, source }: FolderState): string[] {
@@ -166,11 +169,11 @@ async function buildFolder(
  * it. So only the source commit of its first version has the new lock, and the next commit restores
  * the merged one. A branch for review keeps the new lock, because a squash would lose it.
  */
-async function lockAsMerged({ signing }: Reading, { draft, history }: FolderBuild): Promise<Draft["edits"]> {
+async function lockAsMerged({ signing }: Reading, { draft, history, source }: FolderBuild): Promise<Draft["edits"]> {
   const file = `${draft.path}/lock.yaml`;
   const changesOnlyLock = draft.edits.size === 1 && draft.edits.has(file);
-  if (!changesOnlyLock || signing.checkout.review !== undefined || !isNewHotfix(draft.path, history.versions))
-    return new Map();
+  const isHotfix = source.base !== undefined || isNewHotfix(draft.path, history.versions);
+  if (!changesOnlyLock || signing.checkout.review !== undefined || !isHotfix) return new Map();
   // A folder that was only renamed is no hotfix.
   const hasOriginal = history.versions.some(({ manifest }) => existsSync(join(draft.folder, manifest.source.path)));
   return new Map(hasOriginal ? [[file, await readCommittedText({ ...draft, treeish: "HEAD" }, file)]] : []);

@@ -5,6 +5,7 @@ import type { RootDocument } from "../../shared/contract/documents/root.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { askHub } from "../agents/ask-hub.ts";
 import { siteAgents } from "../agents/site-agents.ts";
+import { withBase } from "../build/content/hotfix-base.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
 import { sourcesOf } from "../build/version-sources.ts";
 import type { Draft } from "../checkout/draft.ts";
@@ -101,7 +102,7 @@ async function readReleasedAcceptances(repository: Repository, version: VersionT
   const names: string[] = [];
   for (const manifest of versionsWithUsedNames(version)) {
     const sources = await sourcesOf(repository, manifest);
-    const released = sources && (await sourceAt(sources));
+    const released = sources && (await sourceAt(await withBase(sources)));
     names.push(...(released?.acceptance.names ?? []));
   }
   return names;

@@ -14,9 +14,9 @@ import { type BundleSource, readBundleSource } from "../build/bundle-source.ts";
 import { ErrorList } from "../build/error-list.ts";
 import { rolloutFinder, rolloutsToRelease } from "../checkout/rollout-files.ts";
 import { readHistory } from "../git/bundle-history.ts";
-import { findBlobs } from "../git/repository.ts";
+import { filesAt, findBlobs } from "../git/repository.ts";
 import { openRolloutOnce } from "../inspect/open-rollout.ts";
-import type { BundleState, FleetFiles, FolderState, RolloutState } from "../plan/fleet-state.ts";
+import type { BundleState, FleetFiles, FolderState, HotfixFolder, RolloutState } from "../plan/fleet-state.ts";
 import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
 import { attempt, type Reading } from "./reading.ts";
 
@@ -105,9 +105,16 @@ async function readFolders(reading: Reading, files: readonly RolloutState[]): Pr
     const found = await attempt(reading, paths, () => rolloutsToRelease(checkout, source, findRollouts));
     const rollouts =
       found && own.filter(({ file }) => found.some((each) => each.file === file)).map((each) => each.name);
-    folders.push({ path, source, rollouts, sources: [path], readFromMain: [] });
+    const hotfix = source.base === undefined ? undefined : await readHotfix(reading, path, rollouts ?? []);
+    folders.push({ path, source, rollouts, sources: [path], readFromMain: [], hotfix });
   }
-  const owners = files.map((file) => [file, folders.filter(({ rollouts }) => rollouts?.includes(file.name))] as const);
+  // A hotfix only borrows the file from the bundle's own folder.
+  const owners = files.flatMap((file) => {
+    const listing = folders.filter(({ rollouts }) => rollouts?.includes(file.name));
+    return [...Map.groupBy(listing, ({ hotfix }) => hotfix === undefined).values()].map(
+      (each) => [file, each] as const,
+    );
+  });
   for (const [{ file }, rivals] of owners.filter(([, each]) => each.length > 1)) {
     const paths = rivals.map(({ path }) => path);
     const error = new AppError("config", `${paths.join(" and ")} would undo each other's releases`, {
@@ -118,6 +125,12 @@ async function readFolders(reading: Reading, files: readonly RolloutState[]): Pr
     for (const rival of rivals) rival.rollouts = null;
   }
   return folders;
+}
+
+async function readHotfix({ signing }: Reading, path: string, rollouts: readonly string[]): Promise<HotfixFolder> {
+  const { folder, commit } = signing.checkout.repository;
+  const files = await filesAt(folder, commit, `${path}/`);
+  return { rollouts, files: files.map((file) => file.path), pasts: new Map() };
 }
 
 async function readSource({ signing, log }: Reading, name: string): Promise<BundleSource | null> {

@@ -17,6 +17,7 @@ import { isEdited } from "../plan/deliver-records.ts";
 import type { Evidence, FleetFiles, FleetState, FolderState, HubState, RolloutState } from "../plan/fleet-state.ts";
 import { keyForBundle, keysForRolloutFiles } from "../plan/needed-keys.ts";
 import { hasFolder } from "../plan/versions/file-moves.ts";
+import { lendRollouts } from "../plan/versions/lend-rollouts.ts";
 import { findPublished } from "../plan/versions/tracked-rollout.ts";
 import { versionsToRead } from "../plan/versions-to-read.ts";
 import { readSignedDocument } from "../sign/signed-files.ts";
@@ -64,7 +65,8 @@ export async function readFleet(
   ]);
   const hub = known.hub && (await readHubFor(reading, state, known.hub, concerned));
   const heldKeys = reading.signing.dryRun ? null : await keysForVersions(reading, concerned);
-  return await withEvidence(reading, await withVersions(reading, { ...state, hub, heldKeys }, concerned), {});
+  const lent = lendRollouts({ ...state, hub, heldKeys }, reading.request);
+  return await withEvidence(reading, await withVersions(reading, lent, concerned), {});
 }
 
 async function withFileFacts(reading: Reading, files: FleetFiles, rollout: RolloutState): Promise<RolloutState> {
@@ -134,9 +136,12 @@ async function readHubFor(
 }
 
 /** Names the rollouts of these bundles that may move, and that the hub knows. */
-export function rolloutsOf({ rollouts, changed }: FleetFiles, hub: HubState, bundles: ReadonlySet<string>): string[] {
+export function rolloutsOf(files: FleetFiles, hub: HubState, bundles: ReadonlySet<string>): string[] {
+  const { rollouts, folders, changed } = files;
+  const mayMove = ({ name, file, past }: RolloutState): boolean =>
+    past !== undefined || changed.has(file) || folders.some(({ hotfix }) => hotfix?.pasts.has(name));
   return rollouts
-    .filter(({ file, spec, past }) => bundles.has(spec.bundle) && (past !== undefined || changed.has(file)))
+    .filter((rollout) => bundles.has(rollout.spec.bundle) && mayMove(rollout))
     .map(({ name }) => name)
     .filter((name) => hub.rollouts.some((each) => each.name === name));
 }

@@ -6,6 +6,7 @@ import { parseDocument } from "yaml";
 import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { waitingPath } from "../../shared/promotion/waiting-file.ts";
 import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";
+import { baseOf } from "../build/content/hotfix-base.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
 import { contentAt } from "../build/source-content.ts";
 import { changedSources, type Draft } from "../checkout/draft.ts";
@@ -74,6 +75,7 @@ async function lastJob(
 async function lostFolderOf(folder: string, { name, present }: TrackedRollout): Promise<string | null> {
   const path = present.published?.manifest.source.path;
   if (path === undefined || existsSync(join(folder, path, "bundle.yaml"))) return null;
+  if (baseOf(present.published?.manifest) !== undefined) return path;
   return (await sourceAt({ folder, path, treeish: present.commit }))?.rollouts?.includes(name) === true ? path : null;
 }
 

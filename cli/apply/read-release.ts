@@ -9,6 +9,7 @@ import { mayFetch } from "../lock/update-repositories.ts";
 import type { FleetFiles, FleetState, FolderState, HubState, RolloutState } from "../plan/fleet-state.ts";
 import { PlanWriter } from "../plan/plan.ts";
 import { earlierDigests } from "../plan/versions/earlier-digests.ts";
+import { lendRollouts, withoutRollouts } from "../plan/versions/lend-rollouts.ts";
 import { firstRolloutYaml } from "../plan/versions/rollout-text.ts";
 import { trackRollout } from "../plan/versions/tracked-rollout.ts";
 import { type BuiltRelease, buildRelease, type ReleaseRequest } from "../release/build-release.ts";
@@ -40,6 +41,7 @@ export async function readRelease(
   }
   const build = await withSourceFacts(reading, built, own);
   const names = own.map((rollout) => rollout.name);
+  const pasts = new Map(own.map((rollout) => [rollout.name, rollout.past]));
   const folder: FolderState = {
     path: draft.path,
     source,
@@ -47,10 +49,9 @@ export async function readRelease(
     sources: draft.paths,
     readFromMain: [],
     build,
+    hotfix: source.base === undefined ? undefined : { rollouts: names, files: [], pasts },
   };
-  const others = files.folders
-    .filter(({ path }) => path !== draft.path)
-    .map((other) => ({ ...other, rollouts: other.rollouts?.filter((each) => !names.includes(each)) ?? null }));
+  const others = files.folders.filter(({ path }) => path !== draft.path).map((other) => withoutRollouts(other, names));
   const known = files.rollouts.map((rollout) => own.find((each) => each.name === rollout.name) ?? rollout);
   const records = await readSiteRecords(repository.folder);
   const state: FleetState = {
@@ -66,7 +67,8 @@ export async function readRelease(
     evidence: new Map(),
   };
   const hub = await readHub(reading, state, build);
-  return { state: await withVersions(reading, { ...state, hub }, new Set([name])), build };
+  const lent = lendRollouts({ ...state, hub }, reading.request);
+  return { state: await withVersions(reading, lent, new Set([name])), build };
 }
 
 async function buildFolder(reading: Reading, files: FleetFiles, request: ReleaseRequest): Promise<BuiltRelease> {

@@ -32,6 +32,7 @@ import { workTreeWarnings } from "./checks/work-tree.ts";
 import { compileVariables } from "./compile-variables.ts";
 import { addPruneAnnotation, addRestartAnnotations } from "./content/add-annotations.ts";
 import { dropClusterNamespaces } from "./content/default-namespace.ts";
+import { HOTFIX_OF, withBase } from "./content/hotfix-base.ts";
 import { withSharedFiles } from "./content/hotfix-files.ts";
 import type { ObjectFile } from "./content/manifests.ts";
 import { withPullPolicy } from "./content/pull-policy.ts";
@@ -146,7 +147,7 @@ async function buildTree(
   const source = { ...bundle.source, version: version ?? bundle.source.version };
   errors.add(bundle.faults);
   const delegation = await errors.attempt(() => requireDelegation(root, source.name, source.where("/name")), null);
-  const lock = await errors.attempt(() => readLock(folder), NO_LOCK);
+  const lock = await errors.attempt(() => readLock(bundle.folder), NO_LOCK);
   const pinned = pinImages(bundle.files, lock);
   errors.add(pinned.faults);
   const { open, encrypted, minAgent } = await separateSecrets(bundle.folder, source, pinned.files, errors);
@@ -328,7 +329,7 @@ function manifestErrors(manifest: BundleManifest, source: BundleSource): AppErro
 }
 
 export interface ParsedBundle {
-  /** The files were read from here. For a hotfix, this tree has earlier shared files. */
+  /** The files were read from here. For a hotfix, this tree has the earlier files too. */
   folder: BundleFolder;
   source: BundleSource;
   /** Holds the objects, followed by the patches of overlays. Images are not pinned yet. */
@@ -356,8 +357,7 @@ export async function readBundle(
     const fix = "name the folder of a bundle, or create one with `skerry bundle init NAME`";
     throw new AppError("config", "there is no bundle.yaml", { where: file, fix });
   }
-  const source = readBundleSource(text, file);
-  const { folder, inputs } = await withSharedFiles(bundle, source);
+  const { folder, source, inputs } = await completeSources(bundle, readBundleSource(text, file));
   const delegatedKinds = root === undefined ? [] : (delegationFor(root, source.name)?.kinds ?? []);
   const read = () =>
     withIgnoredCauses(folder, source, () => readContent(folder, source, { delegatedKinds, findsHarms }));
@@ -376,4 +376,16 @@ export async function readBundle(
     faults: [...content.faults, ...faults],
     warnings: [...content.warnings, ...actionJobs.warnings, ...warnings],
   };
+}
+
+/** A hotfix takes a part of its sources from an earlier commit. */
+async function completeSources(
+  bundle: BundleFolder,
+  written: BundleSource,
+): Promise<Pick<ParsedBundle, "folder" | "source" | "inputs">> {
+  if (written.base === undefined) return { ...(await withSharedFiles(bundle, written)), source: written };
+  const folder = await withBase(bundle);
+  const file = `${folder.path}/bundle.yaml`;
+  const source = readBundleSource((await readCommittedText(folder, file)) ?? "", file);
+  return { folder, source, inputs: { [HOTFIX_OF]: written.base } };
 }

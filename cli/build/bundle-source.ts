@@ -1,4 +1,5 @@
 import validRange from "semver/ranges/valid.js";
+import { parseDocument } from "yaml";
 import * as z from "zod/mini";
 import { type ActionDeclaration, actionDeclaration } from "../../shared/contract/documents/action.ts";
 import { type BundleManifest, bundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
@@ -75,6 +76,8 @@ export const bundleSource = z.strictObject({
   kind: z.literal("BundleSource/v1"),
   name: dnsLabel,
   version,
+  /** A hotfix names the version whose sources it changes, and has only what differs from them. */
+  base: z.optional(version),
   /** The content must be left out if `remove` is true. */
   content: z.optional(
     z.strictObject({
@@ -168,6 +171,9 @@ export const bundleSource = z.strictObject({
   accept: z.optional(z.array(textPattern("must be the name in a refusal, as in reverted:1.4.3", HARM_NAME))),
 });
 
+/** A hotfix has the keys of its base, so it needs none of them itself. */
+const hotfixSource = z.required(z.partial(bundleSource, { version: true, scope: true }), { base: true });
+
 type BundleYaml = z.infer<typeof bundleSource>;
 
 /** Folders are relative to bundle.yaml. `nothing` stands for a version that removes the bundle. */
@@ -195,6 +201,8 @@ interface OverlayFile {
 export interface BundleSource {
   name: string;
   version: string;
+  /** This is set for a hotfix. Only the folder that `withBase` returns has all its settings. */
+  base?: string | undefined;
   content: ContentSource;
   images: readonly ImageRule[];
   cosign: readonly CosignRule[];
@@ -259,8 +267,35 @@ export function readBundleSource(text: string, file: string): BundleSource {
   return sources.getOrInsertComputed(`${file}\n${text}`, () => parseBundleSource(text, file));
 }
 
+/** Few files have the word, and the others need not be parsed twice. */
+export function namesBase(text: string): boolean {
+  return /\bbase\b/.test(text) && parseDocument(text, { schema: "failsafe" }).has("base");
+}
+
+function readHotfixYaml(text: string, file: string) {
+  const read = readYamlWithLines(text, file, hotfixSource);
+  const { base = "", version: named = firstHotfixOf(base, read.where), scope: sites = [], floor = base } = read.value;
+  return { ...read, value: { ...read.value, version: named, scope: sites, floor } };
+}
+
+/** The number is above the base, and below each version that can follow the base. */
+function firstHotfixOf(base: string, where: BundleSource["where"]): string {
+  const [, release, patch, preRelease] = /^(v?\d+\.\d+\.)(\d+)(-[^+]+)?(?:\+|$)/.exec(base) ?? [];
+  if (patch === undefined) {
+    throw new AppError("schema", "must be a version such as 1.4.2, so that the hotfix has a place after it", {
+      where: where("/base"),
+      fix: "for other names, copy the bundle's folder instead",
+    });
+  }
+  return preRelease === undefined
+    ? `${release}${Number(patch) + 1}-hotfix.1`
+    : `${release}${patch}${preRelease}.hotfix.1`;
+}
+
 function parseBundleSource(text: string, file: string): BundleSource {
-  const { value, written, where } = readYamlWithLines(text, file, bundleSource);
+  const { value, written, where } = namesBase(text)
+    ? readHotfixYaml(text, file)
+    : readYamlWithLines(text, file, bundleSource);
   const { requires, variables, checks, minAgent, remove, hold, recreate, phases, drift, logs, repair } = value;
   const actions = Object.entries(value.actions ?? {}).map(([name, declared]) => ({
     name,
@@ -294,7 +329,8 @@ function parseBundleSource(text: string, file: string): BundleSource {
   return {
     name: value.name,
     version: value.version,
-    content: contentSource(value, where),
+    base: value.base,
+    content: value.base !== undefined && value.content === undefined ? { by: "nothing" } : contentSource(value, where),
     images: value.images ?? [],
     cosign: value.cosign ?? [],
     imageMirror: value.imageMirror,

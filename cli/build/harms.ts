@@ -23,6 +23,7 @@ export const HARM_KINDS = [
   "install-object",
   "loss",
   "lost-address",
+  "lost-fix",
   "missing-api",
   "missing-image",
   "missing-platform",

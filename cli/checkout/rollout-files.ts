@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { parseDocument } from "yaml";
+import { isSeq, parseDocument } from "yaml";
 import { equalJson } from "../../shared/contract/documents/canonical-json.ts";
 import { dnsLabel, type LabelSelector } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -177,6 +177,8 @@ export interface NamedVersion {
   version: string;
   /** This commit wrote the version into the file. */
   commit: string;
+  /** That commit has listed these versions under `keep`. */
+  keep?: readonly string[] | undefined;
 }
 
 /** Returns the versions that a file has named, also under its earlier names, newest first. */
@@ -188,11 +190,12 @@ export async function namedVersions(folder: string, file: string, tip = "HEAD"):
 async function readNamedVersions(folder: string, file: string, tip: string): Promise<NamedVersion[]> {
   const named: NamedVersion[] = [];
   for (const { commit, text } of await editsAt(folder, file, tip)) {
-    const version = parseDocument(text, { schema: "failsafe" }).get("version");
+    const document = parseDocument(text, { schema: "failsafe" });
+    const version = document.get("version");
     if (typeof version !== "string") continue;
-    const later = named.at(-1);
-    if (later?.version === version) later.commit = commit;
-    else named.push({ version, commit });
+    const keep = document.get("keep");
+    if (named.at(-1)?.version === version) named.pop();
+    named.push(isSeq(keep) ? { version, commit, keep: keep.items.map(String) } : { version, commit });
   }
   return named;
 }

@@ -77,12 +77,16 @@ export function versionsWithUsedNames(version: VersionToCheck): BundleManifest[]
 }
 
 /** Returns the version before this one, or null if there is none. */
-export function lastReleased({ after, baseline }: VersionToCheck): BundleVersion | null {
+export function lastReleased({ after, baseline, rollouts }: VersionToCheck): BundleVersion | null {
+  // A hotfix has a bundle.yaml of its own, which does not say what the bundle's folder has used.
+  const fix = rollouts.find((each) => each.fix?.hotfix === baseline.named)?.fix;
+  const named =
+    fix !== undefined && fix.hotfix.manifest.source.path !== after.manifest.source.path ? fix.base : baseline.named;
   const coming = baseline.others.flatMap(({ standing, content }) =>
     standing === "unfinished" || standing === "waiting" ? content : [],
   );
   const last =
-    [baseline.named ?? [], coming]
+    [named ?? [], coming.filter((each) => each !== baseline.named || each === named)]
       .flat()
       .toSorted((a, b) => a.manifest.seq - b.manifest.seq)
       .at(-1) ?? null;

@@ -13,6 +13,7 @@ import { checkDifferences } from "./differences.ts";
 import { checkDroppedJobs, checkSteps } from "./dropped-jobs.ts";
 import { type Findings, mergeFindings } from "./findings.ts";
 import { checkImages } from "./images.ts";
+import { checkLostFix } from "./lost-fix.ts";
 import { checkMoves, movesOf } from "./moves/check-moves.ts";
 import { checkRemoval } from "./removal.ts";
 import { checkRepeatedFailure } from "./repeated-failure.ts";
@@ -39,6 +40,7 @@ const OF_FLEET: readonly Check[] = [
   checkListing,
   checkRepeatedFailure,
   checkCarriedChanges,
+  checkLostFix,
   checkVersionOrder,
   checkMoves,
   checkTakeovers,

@@ -7,6 +7,7 @@ import { compareVersionOrder } from "../../shared/contract/documents/schema-type
 import type { Difference } from "../../shared/kubernetes/json-differences.ts";
 import { compareVersions } from "../../shared/mirror/compare-versions.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
+import { baseOf } from "../build/content/hotfix-base.ts";
 import { isHotfix, SHARED_FILES } from "../build/content/hotfix-files.ts";
 import type { Findings } from "./findings.ts";
 import { rollbackWarnings } from "./rollback-warnings.ts";
@@ -55,7 +56,8 @@ function belowFloor({ after, history, isPublished }: VersionToCheck, others: rea
 /** People make the fix where the manifests are, which may be in the shared files. */
 function withoutFix({ after, baseline: { named }, folder, isPublished }: VersionToCheck): string[] {
   const { name, version, source } = after.manifest;
-  if (named === null || folder === null || isPublished || !isHotfix(folder.path, { name })) return [];
+  const base = baseOf(after.manifest);
+  if (named === null || folder === null || isPublished || !isHotfix(folder.path, { name, base })) return [];
   const { changes } = compareVersions(named, after);
   const isSetting = ({ path }: Difference): boolean => path[0] !== "floor";
   if (changes.some((each) => each.name !== "bundle.json" || each.fields.some(isSetting))) return [];

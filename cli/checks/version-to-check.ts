@@ -45,6 +45,15 @@ export interface CheckedRollout {
   before: Rollout | null;
   /** This is set if the version takes the fast lane in this rollout. */
   unfinished?: UnfinishedWork | undefined;
+  /** This is set if the file names a hotfix before the change. */
+  fix?: RunningFix | undefined;
+}
+
+export interface RunningFix {
+  hotfix: BundleVersion;
+  base: BundleVersion;
+  /** Is false if people have deleted the hotfix's folder, and so have given the fix up. */
+  isWanted: boolean;
 }
 
 /** Holds the changes that have not passed the waves of a rollout yet. */
@@ -68,7 +77,7 @@ export interface Baseline {
    * which that is, or if none has completed.
    */
   stable: BundleVersion | null;
-  /** Is false if `stable` is known to be stopped or unfinished, so that it vouches for no change. */
+  /** Is false if `stable` is known to be stopped or unfinished, and so vouches for no change. */
   isStableProven: boolean;
   /** Selected sites run these versions, or may still get them. `stable` is not among them. */
   others: readonly OtherVersion[];
@@ -85,7 +94,7 @@ export interface Baseline {
 
 export interface OtherVersion {
   content: BundleVersion;
-  /** A `waiting` version has completed in one of the rollouts, and waits for its turn in another. */
+  /** A `waiting` version has completed in one rollout, and waits for its turn in another. */
   standing: "older" | "unfinished" | "stopped" | "waiting";
   /** These selected sites run the version now. */
   sites: readonly string[];

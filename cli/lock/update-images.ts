@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import { closestMatch } from "../../shared/closest-match.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type ParsedBundle, readBundle } from "../build/build-bundle.ts";
-import type { BundleSource } from "../build/bundle-source.ts";
+import { type BundleSource, readBundleSource } from "../build/bundle-source.ts";
 import { isSameRepository, splitImage } from "../build/images/image-name.ts";
 import { formatLock, imagesInFiles, readLock, unpinnedImages } from "../build/images/lock-file.ts";
 import { RegistryClient } from "../build/images/registry-client.ts";
@@ -140,7 +140,8 @@ async function replaceInManifests(start: Draft, bundle: ParsedBundle, image: str
 
 async function replaceInBundleYaml(draft: Draft, bundle: ParsedBundle, image: string, moves: Moves): Promise<Draft> {
   const file = `${draft.path}/bundle.yaml`;
-  const index = bundle.source.images.findIndex(({ name }) => isSameRepository(name, image));
+  const written = (await readCommittedText(draft, file)) ?? "";
+  const index = readBundleSource(written, file).images.findIndex(({ name }) => isSameRepository(name, image));
   const uses = usesOf(bundle, image);
   const [tag, ...otherTags] = new Set(uses.map((used) => nextTag(used, moves)));
   const rule = { name: splitImage(uses[0] ?? image).name, tag };
@@ -151,7 +152,7 @@ async function replaceInBundleYaml(draft: Draft, bundle: ParsedBundle, image: st
       fix: `write ${[...new Set(moves.values())].join(" and ")} into the values or manifests yourself`,
     });
   }
-  const text = editYaml((await readCommittedText(draft, file)) ?? "", (document) => {
+  const text = editYaml(written, (document) => {
     if (!document.has("images")) document.set("images", document.createNode([]));
     if (index === -1) document.addIn(["images"], document.createNode(rule, { flow: true }));
     else document.setIn(["images", index, "tag"], document.createNode(rule.tag));
@@ -161,12 +162,13 @@ async function replaceInBundleYaml(draft: Draft, bundle: ParsedBundle, image: st
 
 async function withLock(
   draft: Draft,
-  { files }: ParsedBundle,
+  { files, folder }: ParsedBundle,
   named: readonly string[],
   context: Pick<CliContext, "env" | "printNotes">,
   digests: ReadonlyMap<string, string>,
 ): Promise<Draft> {
-  const lock = await readLock(draft);
+  // The lock in `folder` also has the entries of a hotfix's base.
+  const lock = await readLock(folder);
   const unpinned = unpinnedImages(files);
   const isAsked = (image: string) =>
     named.some((other) => isSameRepository(other, image) && splitImage(other).tag === splitImage(image).tag);
@@ -179,5 +181,5 @@ async function withLock(
   const images = missing.length === 0 ? lock.images : { ...Object.fromEntries(kept), ...resolved };
   const sizes = await updatedSizes(files, { ...lock, images }, context);
   if (missing.length === 0 && Object.keys(sizes).every((key) => key in lock.sizes)) return draft;
-  return withFile(draft, lock.file, formatLock({ ...lock, images, sizes }));
+  return withFile(draft, lock.file, formatLock({ ...(await readLock(draft)), images, sizes }));
 }

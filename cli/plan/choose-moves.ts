@@ -42,7 +42,7 @@ export function chooseMoves(planning: Planning): Moves {
   }
   const ofFiles = new Map<string, Move | null>();
   for (const rollout of request.command === "apply" ? state.rollouts : []) {
-    if (!state.bundles.has(rollout.spec.bundle)) continue;
+    if (!state.bundles.has(rollout.spec.bundle) || rollout.keeps !== undefined) continue;
     plan.attempt([rollout.file], () => ofFiles.set(rollout.name, moveOfFile(planning, rollout)));
   }
   return { ofFolders, ofFiles };
@@ -61,7 +61,10 @@ export interface Question {
 
 export function questionsOf(state: FleetState, request: PlanRequest): Question[] {
   const { ofFolders, ofFiles } = chooseMoves(startPlanning(state, request));
-  const moves = [...ofFolders.flatMap(({ releases, starts }) => [...releases, ...starts]), ...ofFiles.values()];
+  const moves = [
+    ...ofFolders.flatMap(({ releases, starts, freed }) => [...releases, ...starts, ...freed]),
+    ...ofFiles.values(),
+  ];
   const ofMoves = moves
     .filter((move) => move !== null)
     .map(({ key, bundle, toCheck, build, cause, intent, rollouts }) => ({

@@ -86,6 +86,11 @@ export interface RolloutState extends OpenRollout {
   list: WaitingFile;
   /** Is true if the root has the role `move`, and the file lacks its signatures. */
   lacksSignatures: boolean;
+  /**
+   * This is set if the rollout is about to get a hotfix, and lists the newer versions that its
+   * sites keep. `present`, `atBase` and `past` are then as if the file had never named these.
+   */
+  keeps?: readonly string[] | undefined;
   /** This is left out if nothing can move the rollout. */
   past?: RolloutPast | undefined;
 }
@@ -136,6 +141,18 @@ export interface FolderState {
   readFromMain: readonly string[];
   /** This is left out if the folder is as its last release has left it, or cannot be built. */
   build?: FolderBuild | undefined;
+  /** This is set if bundle.yaml has `base`. */
+  hotfix?: HotfixFolder | undefined;
+  /** These rollouts belong to the folder, but in this plan a hotfix or its revert moves them. */
+  lent?: readonly string[] | undefined;
+}
+
+export interface HotfixFolder {
+  /** The hotfix is meant for these rollouts, whether or not it has borrowed them for this plan. */
+  rollouts: readonly string[];
+  files: readonly string[];
+  /** Has the past of each of these rollouts as seen from this folder, if the folder was built. */
+  pasts: ReadonlyMap<string, RolloutPast | undefined>;
 }
 
 /** Holds a folder's content before a version is chosen for it. */

@@ -4,11 +4,13 @@ import { chooseMoves, pathsOf, startPlanning } from "./choose-moves.ts";
 import { compareSites } from "./compare-sites.ts";
 import { deliverRecords } from "./deliver-records.ts";
 import type { FleetState, PlanRequest } from "./fleet-state.ts";
-import type { Plan } from "./plan.ts";
+import { type Plan, someOf, touches } from "./plan.ts";
 import { noteBuildSettings, noteChangedChecks, noteDroppedBundles, noteUnselectedSites } from "./review-notes.ts";
 import { noteAwaited, noteDeletions, noteUnmoved } from "./rollout-notes.ts";
 import { noteOwnBranch } from "./unlocked-sources.ts";
+import { equalVersions } from "./versions/choose-versions.ts";
 import type { FolderMoves } from "./versions/folder-moves.ts";
+import { deletionSteps } from "./versions/hotfixes.ts";
 import type { Move, Planning } from "./versions/move.ts";
 import { check, stepOfMove } from "./versions/review-move.ts";
 import { dropUnusedLists, noteWaiting, withdrawalStep } from "./versions/waiting-steps.ts";
@@ -27,6 +29,7 @@ export function planFleet(state: FleetState, request: PlanRequest): Plan {
   if (isWholeFleet) {
     planRolloutFiles(planning, ofFiles);
     dropUnusedLists(planning);
+    for (const step of deletionSteps(state)) plan.step(step);
     noteUnselectedSites(planning);
     noteDeletions(planning);
     deliverRecords(planning);
@@ -40,8 +43,13 @@ function noteEdits(planning: Planning): void {
   noteChangedChecks(planning);
   noteDroppedBundles(planning);
   for (const folder of state.folders.filter(({ rollouts }) => rollouts !== null)) {
-    const { path, sources, rollouts } = folder;
-    if (rollouts?.length === 0)
+    const { path, sources, rollouts, hotfix, lent = [] } = folder;
+    if (hotfix === undefined && lent.length > 0 && touches(state.changed, sources))
+      plan.notice("later", sources, `a later job releases ${path} to ${someOf(lent)}, because the hotfix comes first`);
+    const isNew = folder.build !== undefined && equalVersions(folder.build).length === 0;
+    if (hotfix !== undefined && lent.length > 0 && isNew)
+      plan.notice("later", sources, `a later job releases ${path} to ${someOf(lent)}, because a revert comes first`);
+    if (rollouts?.length === 0 && lent.length === 0)
       plan.notice("warning", sources, `${path} reaches no site, because no rollout file belongs to it`);
     noteBuildSettings(planning, folder);
     noteOwnBranch(plan, folder);
@@ -52,6 +60,7 @@ function planFolder(planning: Planning, moves: FolderMoves): void {
   const { plan } = planning;
   const { build, own, releases, unchanged, starts, promotions } = moves;
   if (unchanged !== null) check(planning, build.draft.path, unchanged, own);
+  for (const move of moves.freed) plan.step(stepOfMove(planning, move, own));
   const taken = releases.map((move) => plan.step(stepOfMove(planning, move, own)));
   if (taken.includes(false)) return;
   for (const promotion of promotions) {

@@ -49,12 +49,13 @@ export function refusalOf(hub: Pick<RolloutList, "rollouts"> | null, { name, fil
 export function noteAwaited({ state, plan }: Planning, rollout: OpenRollout): void {
   const { file, spec } = rollout;
   const own = folderOf(state, rollout.name)?.path;
+  const isBorrowed = (...names: string[]): boolean => names.some((name) => folderOf(state, name)?.hotfix !== undefined);
   for (const { rollout: name } of spec.after ?? []) {
     const other = folderOf(state, name)?.path;
     if (state.rollouts.every((each) => each.name !== name)) {
       const text = `${file} waits for the rollout ${name}, which has no valid file`;
       plan.notice("warning", [file, `rollouts/${name}.yaml`], text);
-    } else if (own !== undefined && other !== undefined && own !== other) {
+    } else if (own !== undefined && other !== undefined && own !== other && !isBorrowed(rollout.name, name)) {
       const error = new AppError("config", `the rollout waits for ${name}, which never gets the versions of ${own}`, {
         where: rollout.where("/after"),
         fix: "remove `after` for as long as the file belongs to that folder",

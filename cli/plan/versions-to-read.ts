@@ -1,5 +1,6 @@
 /** A bundle may have hundreds of versions. This file names the few whose content a plan needs. */
 
+import { baseOf } from "../build/content/hotfix-base.ts";
 import { filesAtBase } from "./describe/site-moves.ts";
 import { type FleetState, folderOf, historyOf } from "./fleet-state.ts";
 import { runningVersions, stableOf, stopsOf } from "./versions/baseline.ts";
@@ -29,6 +30,7 @@ export function versionsToRead(state: FleetState, bundle: string): string[] {
 
 function versionsOf(state: FleetState, rollout: TrackedRollout): (string | undefined)[] {
   const { spec, atBase, present, earlier, waiting } = rollout;
+  const history = historyOf(state, spec.bundle);
   const stops = stopsOf(state, rollout).flatMap(({ version, good }) => (good === undefined ? [] : [version, good]));
   // The file's edit may be a revert, and then the version before it counts as a stop.
   const recent = earlier.filter(({ published }) => published !== undefined).slice(0, 2);
@@ -36,6 +38,7 @@ function versionsOf(state: FleetState, rollout: TrackedRollout): (string | undef
     spec.version,
     atBase?.version,
     present.version,
+    ...[present.version, atBase?.version].map((version) => baseOf(findPublished(history, version)?.manifest)),
     stableOf(state, rollout),
     versionBeforeHotfix(state, rollout)?.version,
     ...stops,

@@ -15,6 +15,7 @@ import { type BuildResult, type BuiltBundle, readBundle, tryBuild } from "../bui
 import { gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
 import { lacksKey, MissingRights } from "../build/checks/missing-rights.ts";
 import { workTreeWarnings } from "../build/checks/work-tree.ts";
+import { digestsOfHotfix, withBase } from "../build/content/hotfix-base.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { HARM_NAME } from "../build/harms.ts";
 import { requireDelegation } from "../build/history-position.ts";
@@ -103,7 +104,7 @@ export async function buildRelease(
   } = await draftRelease(context, checkout, roots, request, { errors, warnings });
   const draft = await withAccepted(drafted.draft, request.accept ?? []);
   const file = `${draft.path}/bundle.yaml`;
-  const source = readBundleSource((await readCommittedText(draft, file)) ?? "", file);
+  const source = readBundleSource((await readCommittedText(await withBase(draft), file)) ?? "", file);
   const { name } = source;
   const rollouts = partial ? [partial.rollout] : await rolloutsToRelease(checkout, source);
   const { signed: history, all } = await readSignedHistory(repository, name, roots.chain);
@@ -239,8 +240,9 @@ async function updateSources(
     env: context.env,
     printNotes: (_kind: string, notes: readonly string[]) => void warnings.push(...notes),
   };
+  const known = new Map([...(digests ?? []), ...(await digestsOfHotfix(draft, source))]);
   return {
-    draft: await errors.attempt(() => updateImages(draft, images, lookup, digests), draft),
+    draft: await errors.attempt(() => updateImages(draft, images, lookup, known), draft),
     notes: [...(waits ? [kept] : []), ...locked.charts],
   };
 }

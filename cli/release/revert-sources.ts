@@ -10,6 +10,7 @@ import { duration } from "../../shared/contract/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { compareVersions } from "../../shared/version-order.ts";
+import { asFixedBase, baseOf } from "../build/content/hotfix-base.ts";
 import { followedPaths, isHotfix, SHARED_FILES } from "../build/content/hotfix-files.ts";
 import { sourceAt, sourcePaths } from "../build/content/source-paths.ts";
 import type { Draft } from "../checkout/draft.ts";
@@ -48,7 +49,8 @@ export async function revertedSources(
   const kept = published.filter((each) => compareVersions(each, target) <= 0);
   const edits = new Map<string, Buffer | null>();
   for (const [path, bad] of new Map(reverted.map((each) => [each.source.path, each]))) {
-    const good = kept.findLast(({ source }) => source.path === path);
+    // An earlier hotfix of another base may have had a folder with the same name.
+    const good = kept.findLast((each) => each.source.path === path && baseOf(each) === baseOf(bad));
     for (const [file, bytes] of await undo(repository, { bad, good, target })) edits.set(file, bytes);
   }
   return edits;
@@ -96,7 +98,8 @@ async function undo(repository: Repository, { bad, good, target }: Versions): Pr
   const { folder, commit } = repository;
   const { path } = bad.source;
   const from = await sourceCommit(repository, bad);
-  const ofTarget = await sourcesOf(repository, target);
+  const written = await sourcesOf(repository, target);
+  const ofTarget = baseOf(target) === undefined || written.path === path ? written : await completed(folder, written);
   // Without the folder of a hotfix, only this folder can keep the fix in `main`.
   const isTargetGone = (await treeAt({ folder, treeish: commit, path: ofTarget.path })) === null;
   const ofFolder = good === undefined ? { ...ofTarget, path } : await sourcesOf(repository, good);
@@ -121,6 +124,12 @@ async function undo(repository: Repository, { bad, good, target }: Versions): Pr
     if (merged !== ours) edits.set(file, merged);
   }
   return edits;
+}
+
+/** The folder of a hotfix has only what differs from its base. */
+async function completed(folder: string, { commit, path }: Sources): Promise<Sources> {
+  const { treeish } = await asFixedBase({ folder, path, treeish: commit });
+  return { commit: treeish, path, shared: treeish };
 }
 
 async function sourcesOf(repository: Repository, manifest: BundleManifest): Promise<Sources> {

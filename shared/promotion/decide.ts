@@ -25,6 +25,8 @@ export interface PromotionInput {
   isAskedFor?: boolean;
   /** Is true if people want `present` at all sites soon, so that no ordinary merge replaces it. */
   isInHurry?: boolean;
+  /** Is set if `present` is a hotfix, and says whether `wanted` has its fix. */
+  hotfix?: "has the fix" | "lacks the fix" | undefined;
   /** The trouble of these rollouts began after the last merge, which therefore does not cure it. */
   precedesTrouble?: readonly string[];
   /** These waiting versions have a change that `wanted` takes back. */
@@ -45,7 +47,17 @@ export interface PromotionInput {
 
 /** `rollout` is the rollout itself, or one that it follows by `after`. */
 export interface Wait {
-  kind: "run" | "step" | "after" | "suspect" | "fleet-paused" | "paused" | "reverted" | "refused" | "no-answer";
+  kind:
+    | "run"
+    | "step"
+    | "after"
+    | "suspect"
+    | "fleet-paused"
+    | "paused"
+    | "reverted"
+    | "refused"
+    | "no-answer"
+    | "hotfix";
   rollout: string;
 }
 
@@ -148,6 +160,7 @@ function decide(
   const waiting = nextWaiting(input);
   if (isAtOnce) return startAtOnce(input, waiting);
   const stay = (wait: Wait): Promotion => ({ name, version: present, waiting, waited, wait });
+  if (input.hotfix === "lacks the fix") return stay({ kind: "hotfix", rollout: name });
   const kept = before.filter((other) => other.next.version.version === other.input.present.version);
   const troubles = [ownTrouble(input), ...kept.map((other) => troubleOfRun(other.input))].filter((each) => !!each);
   const wait = troubles.find(needsPerson) ?? troubles[0] ?? waitForRun(input, waiting, before, published);
@@ -202,6 +215,7 @@ function waitForRun(
 ): Wait | null {
   const { name: rollout, present, waited, course } = input;
   const state = stateOf(input);
+  if (input.hotfix !== undefined && state === "going") return { kind: "run", rollout };
   // The run would wait for ever for a version that another rollout has left behind.
   if (state === "completed" || !before.every((other) => offers(other, present))) return null;
   const stable = stableOf(input, published);

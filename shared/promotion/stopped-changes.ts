@@ -45,6 +45,12 @@ export function keptChanges(
   return [...new Set(kept.map(({ label }) => label))];
 }
 
+/** Names the changes from `base` to `changed` that `next` lacks. */
+export function lackingChanges(next: VersionContent, changed: VersionContent, base: VersionContent): string[] {
+  const lacking = objectChanges(partsOf(base), partsOf(changed)).filter((change) => !has(partsOf(next), change));
+  return [...new Set(lacking.map(({ label }) => label))];
+}
+
 /**
  * A part is an object, a field, an entry of a list, or a line of a text. Its key does not depend on
  * its position, so that another edit of the same list or text does not hide a change.

@@ -27,6 +27,7 @@ const WAITS: Readonly<Record<Wait["kind"], (present: string, rollout: string) =>
   paused: (_, rollout) => `does not start by itself, because the rollout ${rollout} is paused`,
   reverted: (_, rollout) => `does not start by itself, because the rollout ${rollout} was reverted or aborted`,
   refused: (_, rollout) => `does not start by itself, because the hub refuses rollouts/${rollout}.yaml`,
+  hotfix: (present) => `waits, because it would take away the fix of ${present}`,
   "no-answer": (_, rollout) => `does not start, because the hub has not said how the rollout ${rollout} is going`,
 };
 
@@ -50,6 +51,7 @@ export function waitingText(waiting: WaitingVersion, now: ReaderNow): { message:
   const state = `${bundle} ${version} ${WAITS[wait.kind](present, wait.rollout)}.`;
   if (wait.kind === "no-answer")
     return { message: state, next: `Let the job reach the hub with SKERRY_TOKEN. ${start}` };
+  if (wait.kind === "hotfix") return { message: state, next: fixAdvice(present) };
   if (needsPerson(wait)) {
     const message = `${state} It was merged before that, so it is not taken for a fix.`;
     return { message, next: `Merge a fix or a revert. To start ${version} as it is, ${write}.` };
@@ -63,10 +65,15 @@ export function waitingText(waiting: WaitingVersion, now: ReaderNow): { message:
   };
 }
 
+export function fixAdvice(hotfix: string): string {
+  return `Add that fix to the bundle's own folder. If it has the fix in another form, add \`lost-fix:${hotfix}\` to \`accept\` in its bundle.yaml.`;
+}
+
 /** GitHub shows only 140 characters of a commit's status. */
 export function briefWaitingText({ version, present, wait, endsAt, rollout }: WaitingVersion): string {
   const start = `To start it now, name it in rollouts/${rollout}.yaml.`;
   if (wait === null) return `${version} waits for the next skerry apply. ${start}`;
+  if (wait.kind === "hotfix") return `${version} ${WAITS.hotfix(present, rollout)}.`;
   if (wait.kind !== "run" && wait.kind !== "step")
     return `${version} ${WAITS[wait.kind](present, wait.rollout)}. ${start}`;
   const until = endsAt === undefined ? "" : ` until ${endsAt.slice(5, 16).replace("T", " ")} UTC`;

@@ -135,6 +135,9 @@ keys:
   kind: The format of the file.
   name: The name of the bundle. A delegation in the [root](root.md) must match it.
   version: The version. A published version is never replaced, so each release needs a new one. `skerry release` raises it.
+  base: >-
+    Makes the folder a [hotfix](release-rules.md#hotfixes) of this version. The folder then has only the files and keys
+    that differ, and needs neither `version` nor `scope`.
   scope[].sites: The sites that may run this version.
   scope[].after: How long these sites must wait, counted from the date of the version's Git commit. The first entry that matches a site counts.
   images[].name: An image of the bundle.
@@ -284,6 +287,7 @@ defaults:
   health.checks[].initialDelay: "`0`; for a query its longest range, at least `1m`"
   health.checks[].interval: "`10s`"
   health.checks[].failureThreshold: "`3`"
+  base: none
   from: any
   epoch: as in the root
   remove: "`false`"

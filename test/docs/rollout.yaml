@@ -97,6 +97,9 @@ keys:
   laneVersion: >-
     The version that `lane` is for. The hub ignores the lane for any other version. `skerry release` and `skerry
     apply` write this key, and delete both keys with the next version.
+  keep: >-
+    Sites keep these higher versions, and naming a [hotfix](plan-rules.md#hotfixes) does not revert them. `skerry
+    release` and `skerry apply` write and delete this key.
   exclusive: >-
     With `true`, the rollout keeps its sites even if a run of another rollout begins later. `skerry bundle remove
     --selector` writes it.
@@ -123,6 +126,7 @@ defaults:
   after[].soak: '`"0"`'
   lane: normal
   laneVersion: the version for which the lane was written
+  keep: none
   exclusive: "`false`"
   waves[].sites: all that remain
   waves[].take: all that match

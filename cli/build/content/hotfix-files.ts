@@ -1,6 +1,6 @@
 /**
- * A hotfix is a copy of a bundle's folder, so it names the same shared files. But production must
- * get only the fix, so a hotfix reads these files as they were in the version that it replaces.
+ * A hotfix without `base` is a copy of a bundle's folder, so it names the same shared files. But
+ * production must get only the fix, so it reads them as they were in the version that it replaces.
  */
 
 import { posix } from "node:path";
@@ -18,7 +18,8 @@ import { sourceAt, sourcePaths } from "./source-paths.ts";
 /** This entry of a manifest's `source.inputs` names the commit that the shared files are from. */
 export const SHARED_FILES = "shared files";
 
-export function isHotfix(path: string, { name }: Pick<BundleSource, "name">): boolean {
+export function isHotfix(path: string, { name, base }: Pick<BundleSource, "name" | "base">): boolean {
+  if (base !== undefined) return true;
   const folder = posix.basename(path);
   return folder !== name && /-hotfix(?:-|$)/.test(folder);
 }

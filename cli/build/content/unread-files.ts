@@ -18,6 +18,7 @@ import type { BundleSource, FolderContent } from "../bundle-source.ts";
 import { ErrorList } from "../error-list.ts";
 import { secretFilePattern } from "../secrets/encrypted-files.ts";
 import { LOCKED_GIT } from "./git-source.ts";
+import { withBase } from "./hotfix-base.ts";
 import { boundedInputs } from "./kustomize-inputs.ts";
 import { LOCKED_CHARTS } from "./locked-chart.ts";
 import { neededChartFiles, partsOfChart } from "./needed-chart-files.ts";
@@ -45,13 +46,15 @@ export async function unreadNewFiles(
   const regular = files.filter(({ mode }) => mode.startsWith("100"));
   const added = regular.map(({ path }) => path).filter((path) => !committed.has(path));
   if (added.length === 0) return [];
-  const source = await sourceAt(bundle);
-  if (source === null) return [];
+  const whole = await new ErrorList().attempt<BundleFolder | null>(() => withBase(bundle), null);
+  const source = whole && (await sourceAt(whole));
+  if (whole === null || source === null) return [];
   const contents = new Map<string, Buffer>();
-  for (const file of regular) contents.set(file.path, await contentOf(bundle.folder, file));
+  const read = whole === bundle ? regular : await filesBelow(whole, paths);
+  for (const file of read) contents.set(file.path, await contentOf(bundle.folder, file));
   const named = new Set(await new ErrorList().attempt(() => filesThatBuildReads(bundle.path, source, contents), added));
   const others = added.filter((path) => !named.has(path));
-  const needed = await neededChartFiles(bundle, source, contents, others);
+  const needed = await neededChartFiles(whole, source, contents, others);
   return others.filter((path) => !needed.includes(path));
 }
 

@@ -6,6 +6,7 @@ import * as z from "zod/mini";
 import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { readBundleSource } from "../../build/bundle-source.ts";
+import { withBase } from "../../build/content/hotfix-base.ts";
 import { findTool } from "../../build/content/run-tool.ts";
 import { combineErrors, ErrorList } from "../../build/error-list.ts";
 import { type CosignRule, ruleFor } from "../../build/images/cosign-rules.ts";
@@ -42,9 +43,10 @@ interface Check {
  */
 export async function verifyImageSignatures(
   context: CliContext,
-  bundle: BundleFolder,
+  written: BundleFolder,
   { images }: Pick<BundleManifest, "images">,
 ): Promise<{ notes: string[]; warnings: string[] }> {
+  const bundle = await withBase(written);
   const file = `${bundle.path}/bundle.yaml`;
   const text = (await readCommittedText(bundle, file)) ?? "";
   if (!/\bcosign\b/.test(text)) return { notes: [], warnings: [] };

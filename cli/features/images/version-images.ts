@@ -2,8 +2,10 @@ import { join } from "node:path";
 import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { withMirrorLock } from "../../../shared/mirror/mirror-folder.ts";
 import { type BundleSource, readBundleSource } from "../../build/bundle-source.ts";
+import { baseOf, withBase } from "../../build/content/hotfix-base.ts";
 import { RegistryClient } from "../../build/images/registry-client.ts";
 import type { CliContext } from "../../context.ts";
+import { objectId, readCommittedText } from "../../git/repository.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { readTextOrEmpty } from "../../sign/signed-files.ts";
 import { hubImages } from "./hub-images.ts";
@@ -17,13 +19,17 @@ export interface MirrorOptions extends HubOptions {
 
 /**
  * Reads `imageMirror` from the work tree, so that the setting also applies to existing versions.
+ * A hotfix has the setting of its base.
  */
 export async function imageMirrorOf(
   repository: string,
   { source }: Pick<BundleManifest, "source">,
 ): Promise<BundleSource["imageMirror"]> {
   const file = `${source.path}/bundle.yaml`;
-  const text = await readTextOrEmpty(join(repository, file));
+  const hotfix = { folder: repository, path: source.path, treeish: source.commit };
+  const isHotfix = baseOf({ source }) !== undefined && (await objectId(repository, source.commit)) !== null;
+  const ofHotfix = isHotfix ? await readCommittedText(await withBase(hotfix), file) : null;
+  const text = ofHotfix ?? (await readTextOrEmpty(join(repository, file)));
   return /\bimageMirror\b/.test(text) ? readBundleSource(text, file).imageMirror : undefined;
 }
 

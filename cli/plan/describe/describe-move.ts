@@ -6,6 +6,7 @@ import { equalJson } from "../../../shared/contract/documents/canonical-json.ts"
 import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
 import {
   isEmergency,
+  keptVersions,
   laneOf,
   type Rollout,
   type RolloutWave,
@@ -13,12 +14,14 @@ import {
 } from "../../../shared/contract/documents/rollout.ts";
 import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
 import { formatDuration } from "../../../shared/format-duration.ts";
+import { isHigherVersion } from "../../../shared/semver.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { LANE_EFFECTS } from "../../../shared/texts/lane-text.ts";
 import { plannedSoaks } from "../../../shared/waves/auto-waves.ts";
 import { type ChangeLine, fieldChanges, formatChange, weighted, yamlLines } from "../../inspect/field-changes.ts";
 import { type FleetState, lastRunOf, type OpenRollout } from "../fleet-state.ts";
 import type { Step } from "../plan.ts";
+import { runningVersions } from "../versions/baseline.ts";
 import type { Move, MovedRollout, Planning } from "../versions/move.ts";
 import { describeLateSites, isPartialRollback } from "./describe-rollback.ts";
 import { type SitesOfRun, sitesOfRun } from "./site-moves.ts";
@@ -58,7 +61,13 @@ export function describeMove(planning: Planning, move: Move, moved: MovedRollout
   const isPartly = preview && isPartialRollback(preview, version);
   const rollsBack = preview === undefined ? undefined : isPartly ? "partly" : "wholly";
   const changes = [...settingChanges(next, atBase), ...late];
-  return { schedule, sites, preface: [...laneLines(moved), ...preface], changes, rollsBack };
+  return {
+    schedule,
+    sites,
+    preface: [...laneLines(moved), ...keptLines(planning, moved), ...preface],
+    changes,
+    rollsBack,
+  };
 }
 
 /** Returns null if the hub cannot say what it would do. */
@@ -85,6 +94,25 @@ function laneLines({ rollout, next, starts }: MovedRollout): ChangeLine[] {
   if (lane === undefined) return [];
   const again = `To use it again, write \`laneVersion: ${spec.version}\` into ${file}`;
   return weighted("vital", [`the ${lane} lane of ${name} was for an earlier version, and ends here. ${again}`]);
+}
+
+function keptLines({ state, runs }: Planning, { rollout, next, starts }: MovedRollout): ChangeLine[] {
+  const { name, spec } = next;
+  const kept = keptVersions(spec);
+  const running = runningVersions(state, spec.bundle, [next]);
+  const sitesOf = (version: string): string => (running.get(version) ?? []).toSorted().join(", ");
+  const freed = keptVersions(rollout.atBase ?? spec).filter(
+    (each) => isHigherVersion(each, spec.version) && !kept.includes(each),
+  );
+  const lines = freed.map((version) => `the sites with ${version} get ${spec.version} too, as their waves open`);
+  if (rollout.keeps === undefined || !starts) return weighted("vital", lines);
+  for (const version of kept) {
+    const sites = runs.knowsSites ? sitesOf(version) : "the sites that have it";
+    if (sites !== "") lines.push(`${version} stays at ${sites}, which therefore get no fix`);
+  }
+  const waiting = rollout.list.waiting.at(-1)?.version;
+  if (waiting !== undefined) lines.push(`${waiting} is not stopped, but waits in ${name} until it has the fix too`);
+  return weighted("vital", lines);
 }
 
 /** A diff shows these edits too, but not that they take the protection from the sites. */
@@ -129,8 +157,10 @@ function settingChanges({ file, spec }: OpenRollout, atBase: Rollout | null): Ch
         yamlLines("+", spec).map((line) => `    ${line}`),
       ),
     ];
-  const { version, laneVersion } = spec;
-  const lines = fieldChanges({ ...atBase, version, laneVersion }, { ...spec, laneVersion }).flatMap(formatChange);
+  const { version, laneVersion, keep } = spec;
+  const lines = fieldChanges({ ...atBase, version, laneVersion, keep }, { ...spec, laneVersion, keep }).flatMap(
+    formatChange,
+  );
   return weighted("vital", lines.length === 0 ? [] : [`~ ${file}`, ...lines.map((line) => `    ${line}`)]);
 }
 

@@ -1,6 +1,6 @@
 import type { FilePreview } from "../../../shared/contract/api/file-preview.ts";
 import type { FleetExport } from "../../../shared/contract/api/fleet-export.ts";
-import { writtenWaves } from "../../../shared/contract/documents/rollout.ts";
+import { keptVersions, type Rollout, writtenWaves } from "../../../shared/contract/documents/rollout.ts";
 import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -10,7 +10,7 @@ import { formatCount } from "../../../shared/texts/labels.ts";
 import { createPlan } from "../../../shared/waves/create-plan.ts";
 import { sitesToPlan } from "../../../shared/waves/exported-sites.ts";
 import { checkHubValues } from "../../../shared/waves/hub-values.ts";
-import type { Plan, Target } from "../../../shared/waves/plan.ts";
+import type { Plan, PlanSite, Target } from "../../../shared/waves/plan.ts";
 import {
   aheadText,
   planForecast,
@@ -26,6 +26,7 @@ import { type PublishedVersion, versionOrder } from "../../git/bundle-history.ts
 import { withoutExclusiveSites } from "../../inspect/exclusive-sites.ts";
 import { type FleetState, type OpenRollout } from "../fleet-state.ts";
 import { type PlanWriter, someOf } from "../plan.ts";
+import { runningVersions } from "../versions/baseline.ts";
 import { lateGroups } from "./describe-rollback.ts";
 
 /** This is a version that is published, or is about to be. */
@@ -82,8 +83,25 @@ export class RunPreview {
     const versions = [{ bundle, version, digest, pair: versionOrder(manifest), floor, scope, createdAt }];
     const target = plannedTarget(spec, { ...fleet, versions });
     const members = withoutExclusiveSites(sitesToPlan(fleet, name, bundle), spec, this.#state.rollouts);
-    const plan = createPlan(spec, target, members, sha256Hex(withVersion(text, version)));
-    return { target, plan, warnings: [...spreadWarnings(spec, plan, members), ...zoneWarnings(spec, members)] };
+    const seed = sha256Hex(withVersion(text, version));
+    const whole = createPlan(spec, target, members, seed);
+    const warnings = [...spreadWarnings(spec, whole, members), ...zoneWarnings(spec, members)];
+    if (keptVersions(spec).length === 0) return { target, plan: whole, warnings };
+    try {
+      return { target, plan: createPlan(spec, target, this.#withKeptBarred(spec, members), seed), warnings };
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      const pause = "a wave has only sites that keep a newer version, so the run pauses there until you promote it";
+      return { target, plan: whole, warnings: [...warnings, pause] };
+    }
+  }
+
+  #withKeptBarred(spec: Rollout, members: readonly PlanSite[]): PlanSite[] {
+    const running = runningVersions(this.#state, spec.bundle, [{ spec }]);
+    const kept = new Map(
+      keptVersions(spec).flatMap((version) => (running.get(version) ?? []).map((id) => [id, version])),
+    );
+    return members.map((each) => (kept.has(each.id) ? { ...each, barred: `it keeps ${kept.get(each.id)}` } : each));
   }
 
   /** Maps the id of each site that runs the bundle to the short digest of its version. */
@@ -122,7 +140,7 @@ export class RunPreview {
     if (this.fleet.sites.length === 0) return `${name}: the fleet has no site yet`;
     try {
       const { plan, target, warnings } = this.#plan(rollout, version);
-      const kind = this.#state.changed.has(file) ? "warning" : "reminder";
+      const kind = this.#state.changed.has(file) || rollout.spec.keep !== undefined ? "warning" : "reminder";
       for (const text of rollback === undefined ? warnings : [])
         writer.notice(kind, [file, ...paths], `${file}: ${text}`);
       const ids = plan.waves.flatMap(({ sites }) => sites);
@@ -133,7 +151,7 @@ export class RunPreview {
       );
       const when =
         rollback === undefined
-          ? this.#schedule(rollout, target, plan, this.fleet)
+          ? this.#schedule(this.#withoutPassedAfter(rollout), target, plan, this.fleet)
           : this.#scheduleBack(rollout, target, plan, rollback);
       return `${name}: ${count}${when}${left.join("")}`;
     } catch (error) {
@@ -145,6 +163,16 @@ export class RunPreview {
       );
       return `${name}: the hub starts no run`;
     }
+  }
+
+  /** A hotfix does not wait for a rollout that has a kept version. */
+  #withoutPassedAfter(rollout: OpenRollout): OpenRollout {
+    const kept = keptVersions(rollout.spec);
+    const isPast = (name: string): boolean =>
+      !this.starting.has(name) &&
+      this.#state.rollouts.some((each) => each.name === name && kept.includes(each.spec.version));
+    const after = rollout.spec.after?.filter((each) => !isPast(each.rollout));
+    return { ...rollout, spec: { ...rollout.spec, after } };
   }
 
   /** The sites that first run another version then update as in any run. */

@@ -75,6 +75,8 @@ interface Subject {
   /** A person has asked for this version by its name, and so wants it even if it was stopped. */
   askedFor?: string | undefined;
   isKnownGood: boolean;
+  /** The sites with these versions do not get `after`. */
+  kept: readonly string[];
 }
 
 export function baselineOf(state: FleetState, subject: Subject): Baseline {
@@ -83,6 +85,7 @@ export function baselineOf(state: FleetState, subject: Subject): Baseline {
   const history = historyOf(state, bundle);
   const isKnown = (version: string | undefined): version is string => findPublished(history, version) !== undefined;
   const running = runningVersions(state, bundle, rollouts);
+  for (const version of subject.kept) running.delete(version);
   const stables = rollouts.map((rollout) => stableOf(state, rollout)).filter(isKnown);
   const [mostRun] = [...running].toSorted(([, a], [, b]) => b.length - a.length).map(([version]) => version);
   const stops = Map.groupBy(

@@ -2,6 +2,7 @@
 
 import { AppError } from "../../../shared/errors.ts";
 import { isHigherVersion } from "../../../shared/semver.ts";
+import { baseOf } from "../../build/content/hotfix-base.ts";
 import type { PublishedVersion } from "../../git/bundle-history.ts";
 import type { RunPreview } from "../describe/run-preview.ts";
 import { type FleetState, type FolderBuild, type PlanRequest, rolloutAtHub } from "../fleet-state.ts";
@@ -169,7 +170,12 @@ function forwardVersion(
     .flatMap((version) => findPublished(history, version) ?? [])
     .filter((published) => moved.every((rollout) => canGoForwardTo(published, rollout, runs)))
     .map(({ manifest }) => manifest);
-  return chooseVersion(build, { taken, reusable, deployed: moved.map(({ present }) => present.version) });
+  const above = (versions: readonly PastVersion[]): string =>
+    chooseVersion(build, { taken, reusable, deployed: versions.map(({ version }) => version) });
+  // The folder counts on from its own versions, which usually leads past a hotfix.
+  const present = moved.map((rollout) => rollout.present);
+  const own = above(present.filter(({ published }) => baseOf(published?.manifest) === undefined));
+  return present.some(({ version }) => isHigherVersion(version, own)) ? above(present) : own;
 }
 
 function canGoForwardTo(published: PublishedVersion, rollout: TrackedRollout, runs: RunPreview): boolean {

@@ -20,6 +20,7 @@ import {
 import { someOf, touches } from "../plan.ts";
 import { noteUnlocked, rangesOf } from "../unlocked-sources.ts";
 import { chooseVersions, equalVersions, type VersionChoice } from "./choose-versions.ts";
+import { refuseMisplacedHotfix, waitsForFix, withoutKeptVersions } from "./hotfixes.ts";
 import { moveOfFolder, moveOfRollout, versionToCheck } from "./make-move.ts";
 import type { Move, Planning } from "./move.ts";
 import { planPromotions, type RolloutPromotion, startsNewVersion } from "./promotions.ts";
@@ -38,6 +39,8 @@ export interface FolderMoves {
   /** These versions have waited, and start now. */
   starts: readonly Move[];
   promotions: readonly RolloutPromotion[];
+  /** These moves give a hotfix to the sites that have kept a version which is reverted now. */
+  freed: readonly Move[];
 }
 
 export function rolloutsOf(state: FleetState, { path, source, rollouts }: FolderState): TrackedRollout[] {
@@ -46,8 +49,23 @@ export function rolloutsOf(state: FleetState, { path, source, rollouts }: Folder
 }
 
 export function movesOfFolder(planning: Planning, folder: FolderState, build: FolderBuild): FolderMoves {
+  const all = rolloutsOf(planning.state, folder);
+  const held = all.filter((rollout) => waitsForFix(planning, build, rollout));
+  const others = all.filter((rollout) => !held.includes(rollout));
+  const freed = held.flatMap((rollout) => withoutKeptVersions(build, rollout) ?? []);
+  return {
+    ...movesOfRollouts(planning, folder, build, others),
+    freed: freed.map((rollout) => moveOfRollout(planning, rollout, rollout.present.version, { cause: "hotfix" })),
+  };
+}
+
+function movesOfRollouts(
+  planning: Planning,
+  folder: FolderState,
+  build: FolderBuild,
+  rollouts: readonly TrackedRollout[],
+): Omit<FolderMoves, "freed"> {
   const { state, request, plan } = planning;
-  const rollouts = rolloutsOf(state, folder);
   const own = [...folder.sources, ...rollouts.map(({ file }) => file)];
   const none = { build, own, releases: [], starts: [], promotions: [] };
   const unchanged = (): VersionToCheck => {
@@ -55,12 +73,15 @@ export function movesOfFolder(planning: Planning, folder: FolderState, build: Fo
     const subject = { after: built, named: null, isPublished: true, isKnownGood: false };
     return versionToCheck(state, { ...subject, folder: { path: draft.path, source, built } }, []);
   };
-  if (rollouts.length === 0 && request.command === "apply") return { ...none, unchanged: unchanged() };
+  const isHeld = rollouts.length < (folder.rollouts?.length ?? 0);
+  if (rollouts.length === 0 && (request.command === "apply" || isHeld)) return { ...none, unchanged: unchanged() };
   for (const rollout of rollouts) refuseStaleVersion(state, build, rollout);
   refuseUndoneRevert(build, rollouts);
   const chosen = chooseVersions(planning, build, rollouts);
   noteOverridden(planning, build, rollouts);
   if (chosen === null) return { ...none, unchanged: unchanged() };
+  for (const { version, rollouts: moved } of folder.hotfix === undefined ? [] : chosen)
+    for (const rollout of moved) refuseMisplacedHotfix(state, build, rollout, version);
   const choices = request.command === "release" ? withPresentVersions(request, chosen, build, rollouts) : chosen;
   if (request.command === "apply") noteChoices(planning, build, rollouts, choices, own);
   const promotions = planPromotions(planning, build, rollouts, choices);

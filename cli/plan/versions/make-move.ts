@@ -1,6 +1,7 @@
 /** This file turns a chosen version into a move, with all that its checks and its text need. */
 
 import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { keptVersions } from "../../../shared/contract/documents/rollout.ts";
 import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { isHigherVersion } from "../../../shared/semver.ts";
 import { positionInHistory, requireDelegation } from "../../build/history-position.ts";
@@ -9,6 +10,7 @@ import type { BundleVersion } from "../../inspect/diff-bundles.ts";
 import { contentOf, type FleetState, type FolderBuild, findContent, folderOf, historyOf } from "../fleet-state.ts";
 import { baselineOf, goodVersions, stopsOf } from "./baseline.ts";
 import { equalVersions, type VersionChoice } from "./choose-versions.ts";
+import { runningFix } from "./hotfixes.ts";
 import type { Intent, Move, MovedRollout, Planning } from "./move.ts";
 import { type RolloutPromotion, startsNewVersion } from "./promotions.ts";
 import { rolloutWith } from "./rollout-text.ts";
@@ -206,7 +208,9 @@ export function versionToCheck(state: FleetState, subject: Subject, moved: reado
   });
   const names = sources.flatMap(({ acceptance }) => acceptance.names);
   const onMain = rollouts.map((rollout) => (folder === null ? asOnMain(state, rollout) : rollout));
-  const subjectOfBaseline = { after, rollouts: onMain, neighbours, named, askedFor, isKnownGood };
+  const kept = moved.flatMap(({ next }) => keptVersions(next.spec));
+  const runs = state.hub?.runs.filter(({ rollout }) => rollouts.some(({ name }) => name === rollout)) ?? [];
+  const subjectOfBaseline = { after, kept, rollouts: onMain, neighbours, named, askedFor, isKnownGood };
   return {
     after,
     isPublished,
@@ -217,12 +221,13 @@ export function versionToCheck(state: FleetState, subject: Subject, moved: reado
       ...checked(rollout),
       spec: next.spec,
       unfinished: unfinishedWork(state, onMain[index] ?? rollout, next),
+      fix: runningFix(state, onMain[index] ?? rollout),
     })),
     otherRollouts: neighbours.map(checked),
     history: historyOf(state, bundle),
     baseline: baselineOf(state, subjectOfBaseline),
     records: [...state.records.values()].map(({ record }) => record),
     fleet: state.hub?.fleet ?? null,
-    runs: state.hub?.runs.filter(({ rollout }) => rollouts.some(({ name }) => name === rollout)) ?? [],
+    runs: runs.filter(({ version }) => !kept.includes(version)),
   };
 }

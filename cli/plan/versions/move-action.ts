@@ -2,9 +2,10 @@
 
 import { causeTrailers } from "../../../shared/source/cause-trailer.ts";
 import type { VersionToCheck } from "../../checks/version-to-check.ts";
-import type { FleetState } from "../fleet-state.ts";
+import type { FleetState, FolderState } from "../fleet-state.ts";
 import { keyForBundle, keysForRolloutFiles, type NeededKey } from "../needed-keys.ts";
 import type { Action, CommitAction, ReleaseAction, RolloutEdit } from "../plan.ts";
+import { deletionOf, hotfixesEndedBy } from "./hotfixes.ts";
 import type { Move, MovedRollout, Planning } from "./move.ts";
 import { waitingEdit } from "./promotions.ts";
 
@@ -21,7 +22,12 @@ export function actionOf(planning: Planning, move: Move): Action | undefined {
   if (cause === "folder") return releaseAction(planning, move);
   const [{ rollout, promotion }] = rollouts as [MovedRollout];
   const commit: CommitAction = { kind: "commit", subject: "", edits: new Map(), rollouts: editsOf(move), trailers: [] };
-  if (cause === "hotfix") return { ...commit, subject: `Revert to ${bundle} ${version}` };
+  if (cause === "hotfix")
+    return {
+      ...commit,
+      subject: `Revert to ${bundle} ${version}`,
+      edits: new Map([waitingEdit(rollout.name, rollout.list)]),
+    };
   if (promotion === undefined || build === null)
     return rollout.lacksSignatures ? { ...commit, subject: `Authorize the rollout ${rollout.name}` } : undefined;
   const { list, listBefore } = promotion;
@@ -30,10 +36,16 @@ export function actionOf(planning: Planning, move: Move): Action | undefined {
   return {
     ...commit,
     subject: `Roll out ${bundle} ${version}`,
-    edits: new Map([waitingEdit(rollout.name, list)]),
+    edits: new Map([waitingEdit(rollout.name, list), ...deletionOf(endedHotfixes(planning.state, move))]),
     trailers: causeTrailers(rollout.name, merges),
     lock: build,
   };
+}
+
+/** The commit that gives the last of its rollouts a later version deletes a hotfix's folder. */
+export function endedHotfixes(state: FleetState, { cause, rollouts }: Move): FolderState[] {
+  const started = rollouts.flatMap(({ next, starts }) => (starts ? next : []));
+  return cause === "folder" || cause === "wait" ? hotfixesEndedBy(state, started) : [];
 }
 
 function editsOf({ rollouts }: Move): RolloutEdit[] {
@@ -61,7 +73,7 @@ function releaseAction({ state, request }: Planning, move: Move): ReleaseAction 
     writesVersion: request.command === "release" || hasDelays,
     checkedStops: checkedStopsOf(toCheck, state.evidence.get(move.key)?.facts.releasedAcceptances ?? []),
     rollouts: editsOf(move),
-    laterEdits: new Map([...(build.mergedLock ?? []), ...lists]),
+    laterEdits: new Map([...(build.mergedLock ?? []), ...lists, ...deletionOf(endedHotfixes(state, move))]),
     trailers: rollouts.flatMap(({ rollout, starts }) =>
       starts ? causeTrailers(rollout.name, rollout.past.merges) : [],
     ),

@@ -2,6 +2,7 @@
 
 import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
 import { equalJson } from "../../../shared/contract/documents/canonical-json.ts";
+import { keptVersions } from "../../../shared/contract/documents/rollout.ts";
 import {
   type Change,
   decidePromotions,
@@ -19,6 +20,7 @@ import { isSelected } from "../describe/site-moves.ts";
 import { contentOf, type FleetState, type FolderBuild, findContent, rolloutAtHub } from "../fleet-state.ts";
 import { stableOf } from "./baseline.ts";
 import type { Choosing, VersionChoice } from "./choose-versions.ts";
+import { lacksFix, runningFix } from "./hotfixes.ts";
 import { laneFor } from "./rollout-text.ts";
 import { findPublished, type TrackedRollout, wentBack } from "./tracked-rollout.ts";
 import { keepsAllOf, takesBack } from "./undone-changes.ts";
@@ -57,21 +59,26 @@ export function planPromotions(
     const choice = choiceOf(rollout);
     const wanted = choice?.version ?? present.version;
     const goesForward = choice !== undefined && !isHigherVersion(present.version, wanted);
+    const isHotfix = build.source.base !== undefined;
+    const hotfix = isHotfix ? undefined : standingToHotfix(state, build, rollout);
     return {
       name,
+      hotfix,
       present: pathVersion(present.version, build),
       wanted: pathVersion(wanted, build),
       change: goesForward ? changeOf(state, build, rollout, choice) : "none",
       isAskedFor:
-        goesForward && (request.command === "release" || laneFor({ state, request }, rollout, wanted) !== undefined),
+        goesForward &&
+        (request.command === "release" || isHotfix || laneFor({ state, request }, rollout, wanted) !== undefined),
       isInHurry: hasLane(state, rollout, present.version, "fast"),
       precedesTrouble: rollouts.flatMap((other) => (precedesTrouble(state, rollout, other.name) ? other.name : [])),
       waiting: waiting.map(({ manifest }) => pathVersion(manifest.version, build)),
       undone: goesForward ? undoneVersions(state, build, rollout) : [],
       waited: [...list.waited, ...passed],
-      mayWait: mayWait(rollout, build),
+      mayWait: hotfix !== undefined || mayWait(rollout, build),
       isNeeded: goesForward && isNeeded(state, rollout, build.built.manifest),
-      wentBack: wentBack(rollout),
+      // The revert of a hotfix says nothing against the versions that have waited for it.
+      wentBack: keptVersions(spec).length === 0 && wentBack(rollout),
       after: (spec.after ?? []).map((each) => each.rollout),
       course: rolloutAtHub(state, name)?.course ?? null,
     };
@@ -85,6 +92,11 @@ export function planPromotions(
     const newVersion = hasWaited && request.command === "apply" ? null : version;
     return { ...promotion, rollout, change, newVersion, ...listsOf(build, rollout, promotion) };
   });
+}
+
+function standingToHotfix(state: FleetState, build: FolderBuild, rollout: TrackedRollout): PromotionInput["hotfix"] {
+  if (runningFix(state, rollout) === undefined || build.built.manifest.remove === true) return undefined;
+  return lacksFix(state, build, rollout) ? "lacks the fix" : "has the fix";
 }
 
 /** Nothing is gained by finishing a version that a removal, or another folder, is to replace. */
@@ -151,10 +163,12 @@ function isNeeded({ records }: FleetState, { spec, present }: TrackedRollout, ne
 }
 
 function listsOf(
-  { history }: FolderBuild,
+  { history, source }: FolderBuild,
   rollout: TrackedRollout,
   promotion: Promotion,
 ): Pick<RolloutPromotion, "list" | "listBefore"> {
+  // The list belongs to the bundle's own folder.
+  if (source.base !== undefined) return { list: rollout.list, listBefore: rollout.list };
   const recorded = rollout.list.waiting.filter(({ version }) => !rollout.passed.includes(version));
   const before = [...rollout.list.waited, ...rollout.passed];
   // A version that replaces withdrawn ones has those of their changes that were not undone.

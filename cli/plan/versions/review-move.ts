@@ -14,7 +14,7 @@ import { otherRollouts } from "../describe/unreached-sites.ts";
 import { historyOf } from "../fleet-state.ts";
 import type { Step } from "../plan.ts";
 import type { Move, MovedRollout, Planning } from "./move.ts";
-import { actionOf, keysOf } from "./move-action.ts";
+import { actionOf, endedHotfixes, keysOf } from "./move-action.ts";
 import { noRollbackText, rollbackRemarks } from "./rollbacks.ts";
 
 /** Notes what the checks have found. Throws if they refuse the version. */
@@ -66,6 +66,8 @@ export function stepOfMove(planning: Planning, move: Move, own: readonly string[
   const from = cause === "folder" ? before?.manifest.version : move.rollouts[0]?.rollout.atBase?.version;
   const others = from === version ? [] : otherRollouts(planning, move);
   const history = historyOf(state, bundle);
+  const ended = endedHotfixes(state, move).map(({ path }) => path);
+  for (const path of ended) effects.add(`this ends the hotfix, and deletes ${path}`);
   const { heading, old } = comparedWith(move, [...sites.values()]);
   const differences =
     old === undefined ? [] : describeVersion(old, after, history, diffAtSites([...sites.values()]), checked?.moves);
@@ -81,7 +83,7 @@ export function stepOfMove(planning: Planning, move: Move, own: readonly string[
       ...ofFiles,
     ],
     effects: [...effects, ...(checked?.effects ?? []), ...others],
-    paths: cause === "wait" ? [...move.paths, ...(move.build?.draft.paths ?? [])] : move.paths,
+    paths: [...move.paths, ...(cause === "wait" ? (move.build?.draft.paths ?? []) : []), ...ended],
     rollsBack,
     stops,
     keys: keysOf(state, move),

@@ -2,7 +2,7 @@
 
 import { parseDocument } from "yaml";
 import type { BundleManifest } from "../../../shared/contract/documents/bundle-manifest.ts";
-import { type Lane, laneOf, type Rollout } from "../../../shared/contract/documents/rollout.ts";
+import { keptVersions, type Lane, laneOf, type Rollout } from "../../../shared/contract/documents/rollout.ts";
 import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
 import { nameInYaml } from "../../build/yaml-text.ts";
 import { editYaml, versionInYaml, withVersion } from "../../checkout/edit-yaml.ts";
@@ -57,13 +57,18 @@ export function rolloutWith(
   const isSigned = present.published !== undefined && present.version === version;
   if (!isSigned || lacksAskedLane(asking.request, spec))
     text = withLane(text, laneFor(asking, rollout, version), version);
+  const keep = keptVersions({ version, keep: [...(rollout.keeps ?? spec.keep ?? [])] });
+  if (keep.join() !== (spec.keep ?? []).join()) {
+    text = withoutKey(text, "keep");
+    if (keep.length > 0) text = withKey(text, "keep", `[${keep.map(versionInYaml).join(", ")}]`);
+  }
   // A removal has no variables, and the hub refuses values for variables that do not exist.
   if (remove === true && /^values:/m.test(text)) text = editYaml(text, (yaml) => yaml.delete("values"));
   if (text === rollout.text) return { name, file, text, spec, where: rollout.where };
   return { name, file, text, ...openRolloutFile(Buffer.from(text), file) };
 }
 
-/** Returns true if `skerry release --lane` asks for a lane that the file's version does not have. */
+/** Returns true if `skerry release --lane` asks for a lane that the file's version lacks. */
 export function lacksAskedLane({ lane }: PlanRequest, spec: Rollout | null): boolean {
   return lane !== undefined && (spec === null || laneOf(spec) !== lane);
 }

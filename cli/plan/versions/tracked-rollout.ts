@@ -1,5 +1,6 @@
 /** This file puts the versions that a rollout file has named next to what is published. */
 
+import { keptVersions } from "../../../shared/contract/documents/rollout.ts";
 import { isHigherVersion } from "../../../shared/semver.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import type { NamedVersion } from "../../checkout/rollout-files.ts";
@@ -49,7 +50,7 @@ export function trackRollout(rollout: RolloutState, history: BundleHistory, path
     ...named,
     published: findPublished(history, named.version),
   });
-  const named = past.named.map(withContent);
+  const named = withoutKept(past.named).map(withContent);
   const isCommitted = rollout.present !== null && named[0]?.version === rollout.present;
   const uncommitted = {
     version: rollout.present ?? spec.version,
@@ -62,6 +63,20 @@ export function trackRollout(rollout: RolloutState, history: BundleHistory, path
   const waiting = listed.filter(({ manifest }) => manifest.source.path === path && !passed.includes(manifest.version));
   const waited = history.versions.filter(({ manifest }) => [...list.waited, ...passed].includes(manifest.version));
   return { ...rollout, past, present, earlier: withWaited(present, earlier, waited), waiting, passed };
+}
+
+/**
+ * Leaves out the versions that have made way for a hotfix, because the file has not reverted them.
+ * As at the hub, `keep` counts only when the file names a version for the first time.
+ */
+function withoutKept(named: readonly NamedVersion[]): NamedVersion[] {
+  let kept: readonly string[] = [];
+  return named.filter(({ version, keep = [] }, index) => {
+    if (kept.includes(version)) return false;
+    const isFirst = keep.length > 0 && named.findLastIndex((each) => each.version === version) === index;
+    kept = isFirst ? keptVersions({ version, keep: [...keep] }) : [];
+    return true;
+  });
 }
 
 /**

@@ -34,5 +34,7 @@ export function unfinishedWork(
   const versions = [last, ...waiting.map(({ manifest }) => manifest.version)]
     .filter((version) => ![spec.version, settled.manifest.version, ...stopped].includes(version))
     .map((version) => contentOf(state, spec.bundle, version));
-  return { settled, isAssumed: isSilent && !wasHurried, versions, merges: past.contentMerges ?? [] };
+  // The author of a hotfix has named its base.
+  const isAssumed = isSilent && !wasHurried && rollout.keeps === undefined;
+  return { settled, isAssumed, versions, merges: past.contentMerges ?? [] };
 }

@@ -66,7 +66,9 @@ export function dropUnusedLists({ state, plan }: Planning): void {
   for (const { name, spec, list } of state.rollouts) {
     const owners = state.folders.filter(({ source }) => source.name === spec.bundle);
     // A folder that cannot be read may still need the list.
-    const hasNoFolder = owners.length > 0 && owners.every(({ rollouts }) => rollouts?.includes(name) === false);
+    const hasNoFolder =
+      owners.length > 0 &&
+      owners.every(({ rollouts, lent }) => rollouts?.includes(name) === false && !lent?.includes(name));
     const paths = owners.map(({ path }) => path);
     if (hasNoFolder && list.waiting.length > 0) drop(name, paths);
   }

@@ -25,6 +25,7 @@ import {
   waitsAfterUpgrade,
 } from "../facts/evidence.ts";
 import { completionsOf, type History, stopsReaching } from "../facts/history.ts";
+import { mayRunKeptVersion } from "../facts/newer-versions.ts";
 import { passedRecord } from "../facts/passed-record.ts";
 import { hasSafeguard, isRollbackRun, keepsVersions } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
@@ -92,6 +93,7 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
     takeoverWait(run, progress, site, facts) ??
     checkNeedsNoStep(applicant) ??
     checkWaveOpen(applicant) ??
+    checkRunsNoKeptVersion(applicant) ??
     checkNotSuspect(applicant) ??
     (site.asOffer === undefined ? checkMoment(applicant) : checkNotHeld(applicant));
   if (wait !== null) return wait;
@@ -133,6 +135,13 @@ function applicantOf(owner: RunFacts, progress: SiteProgress, site: SiteState, f
 
 function checkNotAhead(run: Run, site: SiteState, facts: BundleFacts): Wait | null {
   return site.item === undefined && wasAhead(run, site, facts) ? { reason: "ahead" } : null;
+}
+
+/** A site that has not answered would take the hotfix before the hub learns what it runs. */
+function checkRunsNoKeptVersion({ owner: { run }, site, facts }: Applicant): Wait | null {
+  return mayRunKeptVersion(run, site, facts)
+    ? { reason: "other-update", why: "it may have begun a newer version" }
+    : null;
 }
 
 /** A person must first allow a move that the previous hub would not have made. */

@@ -11,6 +11,7 @@ import { type BundleFacts, contentOf, newestOfFile, type RunFacts } from "../fac
 import { isSentBy, originOf, type SiteState } from "../facts/evidence.ts";
 import { selectorOf } from "../facts/history.ts";
 import { comesAfter, inheritsFrom } from "../facts/lineage.ts";
+import { keptVersion } from "../facts/newer-versions.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { isStopped, isUnderWay, type Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
@@ -115,10 +116,11 @@ export function exclusion(
   return step?.reason === "no-step" ? step : null;
 }
 
-/** Returns true if the site keeps a higher version from another rollout or from a USB drive. */
+/** Returns true if the site keeps a higher version: of another rollout, a USB drive, or `keep`. */
 function isAhead(run: Run, site: SiteState, facts: BundleFacts): boolean {
   const { rollout, target } = run;
   if (compareRunning(site, target, facts) <= 0) return false;
+  if (keptVersion(run, site.item?.digest, facts) !== undefined) return true;
   const [{ member, sent }, item] = [site, site.item as ReportItem];
   const [own, version] = [facts.history.rollouts.get(rollout), versionKey(item)];
   if (sent && !isServedBy(run, site, facts) && !isOriginOf(run, originOf(version, sent), site, facts)) return true;

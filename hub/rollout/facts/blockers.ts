@@ -1,5 +1,7 @@
 import { matchesLabels } from "../../../shared/contract/documents/label-selector.ts";
+import { keptVersions } from "../../../shared/contract/documents/rollout.ts";
 import { durationMs } from "../../../shared/contract/documents/schema-types.ts";
+import { isHigherVersion } from "../../../shared/semver.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { PauseEntry } from "../../fleet/pause-entry.ts";
 import type { Fleet } from "../../fleet/site.ts";
@@ -193,11 +195,13 @@ function invalidFile(run: Run, { files }: BlockerFacts): Blocker[] {
  * Before it begins, a run waits for the rollouts in `after`. Once it has begun, it is blocked only
  * if one of those rollouts takes the version back.
  */
-function precedingRollouts(waiting: Run, { history, now }: BlockerFacts): Blocker[] {
+function precedingRollouts(waiting: Run, { history, files, now }: BlockerFacts): Blocker[] {
   const { spec, stage, target } = waiting;
   return (hasSafeguard(waiting, "after") ? (spec.after ?? []) : []).flatMap(({ rollout, soak = "0" }): Blocker[] => {
     const at = completedAt(history, rollout, target);
-    if (stage.kind === "planned") {
+    // A rollout that has a kept version never gets the hotfix.
+    const isPast = keptVersions(spec).length > 0 && isHigherVersion(files.get(rollout)?.version ?? "", target.version);
+    if (stage.kind === "planned" && !isPast) {
       const [forSeconds, soakSeconds] = [
         at === undefined ? null : Math.floor((now - at) / 1000),
         durationMs(soak) / 1000,

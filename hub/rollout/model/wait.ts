@@ -38,7 +38,7 @@ export type WaitReason =
   | "window"
   | "signed-delay"
   | "required-bundle"
-  | "other-update" // a run of site records waits until the site has changed its version
+  | "other-update" // the site first changes its version, or may have begun to
   | "step" // the site does not meet `from`, and first commits a version in between
   | "no-step" // the same, but the rollout has no such version for it
   | "takeover" // the dry run shows changes that nobody has approved

@@ -10,7 +10,7 @@ import { nextRunId } from "../model/run-id.ts";
 import type { SeenRollout } from "../model/seen-rollout.ts";
 import { supersededBy } from "./apply-verb.ts";
 import { withoutEndOfRollout } from "./deleted-files.ts";
-import { goesUp, isEarlier, isRevertInGit, revertedByFile, whyNoRun } from "./file-change.ts";
+import { goesUp, isEarlier, isRevertInGit, revertedByFile, waitsForHotfix, whyNoRun } from "./file-change.ts";
 import { startRun } from "./start-run.ts";
 import { earlierSuccessors, isServing, successionOf } from "./succession.ts";
 
@@ -104,7 +104,9 @@ function start(change: Start, hub: HubFacts, fleet: Fleet, now: number): Applied
   // If a file gets its old name back, its own runs are older than those that it inherits.
   const last = isNew && predecessors.length > 0 ? undefined : own.findLast((run) => !keepsVersions(run));
   const replaced = (run: Run) =>
-    isRevertInGit(run, target, history) ? revertedByFile(run, target, facts, fleet) : run;
+    isRevertInGit(run, target, history) && !waitsForHotfix(run, { target, spec: order.spec }, history)
+      ? revertedByFile(run, target, facts, fleet)
+      : run;
   const refused = (result: RolloutChange) => ({ runs: last === undefined ? [] : [replaced(last)], result });
   // A file that started no run may have been reverted further than it goes up again now.
   const wasPassed = last?.alsoReverted.some((each) => isSameVersion(each.target, target)) === true;

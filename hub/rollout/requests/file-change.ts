@@ -1,3 +1,4 @@
+import { keptVersions } from "../../../shared/contract/documents/rollout.ts";
 import { parseBundleVersion } from "../../../shared/semver.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
@@ -20,6 +21,17 @@ import { withRevert } from "./record-revert.ts";
  * This file decides what it means when a rollout file names another target than the rollout's last
  * run.
  */
+
+/**
+ * Returns true if the file names a hotfix, for which the last run only waits. A file that comes
+ * back to the hotfix reverts, even if Git has brought the line `keep` back too.
+ */
+export function waitsForHotfix(last: Run, { target, spec }: Pick<Run, "target" | "spec">, history: History): boolean {
+  const runs = history.rollouts.get(last.rollout)?.versions.values() ?? [];
+  return (
+    keptVersions(spec).includes(last.target.version) && [...runs].every((run) => run.target.digest !== target.digest)
+  );
+}
 
 /** A revert in Git names a lower version number, or earlier values that had completed. */
 export function isRevertInGit(last: Run, target: Target, history: History): boolean {

@@ -6,6 +6,7 @@ import type { FleetMember } from "../../fleet/site.ts";
 import { ownerOf } from "../desired/membership.ts";
 import { type BundleFacts, isExclusive, runOfFile } from "../facts/bundle-facts.ts";
 import { holdOfBundle, holdReason, itemOf, siteState } from "../facts/evidence.ts";
+import { keptVersion } from "../facts/newer-versions.ts";
 import type { Run } from "../model/run.ts";
 
 const DAY_MS = 86_400_000;
@@ -27,7 +28,7 @@ export function planOwnSites(
   const earlier = [runOfFile(facts, order.rollout) ?? [], continued].flat();
   const known = fleet.map((member) => siteToPlan(member, earlier, facts));
   const whole = createPlan(spec, target, known, seed, cargo);
-  if (continued.length === 0 && !facts.current.some(isExclusive)) return whole;
+  if (continued.length === 0 && !facts.current.some(isExclusive) && spec.keep === undefined) return whole;
   const own = known.map((member) => ({
     ...member,
     barred: member.barred ?? whyLeftOut(member, order, continued, facts),
@@ -86,7 +87,10 @@ function whyLeftOut(
   continued: readonly Run[],
   facts: BundleFacts,
 ): string | undefined {
-  const owner = ownerOf(siteState(member, facts.bundle), facts);
+  const site = siteState(member, facts.bundle);
+  const kept = keptVersion({ spec }, site.item?.digest, facts);
+  if (kept !== undefined) return `it keeps ${kept}`;
+  const owner = ownerOf(site, facts);
   if (owner === undefined || owner.run.rollout === rollout) return undefined;
   const before = continued.find((run) => run.rollout === owner.run.rollout);
   if (before !== undefined) {

@@ -11,6 +11,7 @@ import { type BundleFacts, lastRunOf, runOfFile } from "../facts/bundle-facts.ts
 import { getsNewValues, itemOf, siteState } from "../facts/evidence.ts";
 import { completionsOf, type History, stopsReaching } from "../facts/history.ts";
 import { withInherited } from "../facts/lineage.ts";
+import { interruptedRun } from "../facts/newer-versions.ts";
 import { initialProgress } from "../model/progress-map.ts";
 import {
   hasSafeguard,
@@ -33,7 +34,7 @@ import {
   withoutPauses,
 } from "../model/run.ts";
 import { nextRunId } from "../model/run-id.ts";
-import { isRevertInGit } from "./file-change.ts";
+import { isRevertInGit, waitsForHotfix } from "./file-change.ts";
 import { withBrokenSitesKept } from "./keep-broken-sites.ts";
 import { withDoubts } from "./kept-doubts.ts";
 import { withKnownLosses } from "./known-losses.ts";
@@ -65,6 +66,9 @@ export function startRun(
   // For a renamed file, the last run and the history are still those of the old name.
   const last = own ?? succession.predecessors.find((run) => versionKey(run.target) === version);
   const past = { ...order, rollout: last?.rollout ?? rollout };
+  // What speaks against a run that waits for a hotfix concerns the run after that hotfix.
+  const isHotfix = last !== undefined && waitsForHotfix(last, order, history);
+  const interrupted = own && interruptedRun(own, order, facts);
   const isUnfinished = last !== undefined && last.stage.kind !== "completed" && last.revert === undefined;
   // A new run with the same version continues the change that an unfinished run began.
   const continued = isUnfinished && versionKey(last.target) === version ? last : undefined;
@@ -75,14 +79,14 @@ export function startRun(
   // The fast lane was meant for the version, and not for site records that come later.
   const spec = cargo === "records" && order.spec.lane === "fast" ? withoutLane(order.spec) : order.spec;
   const planned = planOwnSites({ ...order, spec, seed, cargo }, succession.continued, facts, fleet);
-  const whole = withBrokenSitesKept(planned, isUnfinished ? last : undefined);
+  const whole = withBrokenSitesKept(planned, isUnfinished && !isHotfix ? last : interrupted);
   // A person who runs `start` asks for the newest records.
   const preceding = order.reason === undefined ? lastRunOf(facts, past.rollout) : undefined;
   const plan = preceding === undefined ? whole : withKeptRecords(whole, { last: preceding, target }, facts, fleet);
   const isRenamedRollbackRun = succession.continued.length > 0 && succession.continued.every(isUnrevertedRollbackRun);
   const isRevert = continued
     ? isRollbackRun(continued)
-    : isRenamedRollbackRun || (last !== undefined && isRevertInGit(last, target, history));
+    : isRenamedRollbackRun || (last !== undefined && !isHotfix && isRevertInGit(last, target, history));
   const proof = isRevert ? proofOf({ ...past, plan, startedAt: now }, members, history) : null;
   const jobs = () => jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]);
   const purpose: Purpose =
@@ -97,6 +101,7 @@ export function startRun(
   const pauses = edited
     ? keptPauses({ ...(lastRunOf(facts, rollout) as Run), target: edited.target }, { ...order, purpose })
     : [];
+  const earlierPauses = edited && interrupted ? keptPauses(interrupted, { ...order, purpose }) : [];
   const sites = initialProgress(plan, now);
   // A revert must not wait, and a person who asks for a stopped version again knows what it has.
   const isExempt =
@@ -113,7 +118,7 @@ export function startRun(
     purpose: withRepeats(purpose, repeats),
     ...revertHints(past, repeats, facts),
     lifts,
-    pauses,
+    pauses: [...new Set([...pauses, ...earlierPauses])],
     // A new run inherits the queue position of the unfinished run that it supersedes.
     place: isUnfinished && !isFinal(last) ? last.place : now,
     plan: had === undefined ? plan : { ...plan, had },
@@ -123,7 +128,8 @@ export function startRun(
     sites: edited ? withKeptSkips(sites, edited, order) : sites,
   };
   const earlier = [...facts.runs.values()].flatMap((each) => (each.run.rollout === rollout ? each.run : []));
-  const doubted = withDoubts(run, [own ?? [], succession.predecessors].flat(), facts);
+  const replaced = [interrupted ?? [], own ?? [], succession.predecessors].flat();
+  const doubted = isHotfix ? run : withDoubts(run, replaced, facts);
   const known = withKnownLosses(
     doubted,
     [(own && lastRunOf(facts, rollout)) ?? [], succession.predecessors].flat(),

@@ -1,6 +1,7 @@
 /** This file shows the versions that wait, with the same decision that `skerry apply` makes. */
 import type { CourseView, WaitingView } from "../../../shared/contract/api/promotion.ts";
-import { formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
+import { keptVersions } from "../../../shared/contract/documents/rollout.ts";
+import { compareVersionOrder, formatTimestamp } from "../../../shared/contract/documents/schema-types.ts";
 import { decidePromotions, needsPerson, type PromotionInput } from "../../../shared/promotion/decide.ts";
 import { NOTHING_WAITS } from "../../../shared/promotion/waiting-file.ts";
 import { rolloutsToStart, type WaitingVersion, waitingText } from "../../../shared/promotion/waiting-text.ts";
@@ -114,14 +115,24 @@ function inputsOf(
     if (file.kind !== "read" || file.spec.bundle !== bundle) return [];
     const [present] = find(file.spec.version);
     if (present === undefined) return [];
-    const own = runs.filter(({ rollout }) => rollout === name);
+    // The file has not reverted the versions that wait for a hotfix.
+    const kept = keptVersions(file.spec);
+    const own = runs.filter(({ rollout, target }) => rollout === name && !kept.includes(target.version));
     const { waiting: recorded, waited } = file.waiting ?? NOTHING_WAITS;
     const waiting = recorded.flatMap(({ version }) => find(version));
     // A person may have started the newest version, and reverted it since.
     const newest = waiting.at(-1) ?? present;
     const isLeft = compareVersions(newest, present) > 0 && own.every(({ target }) => target.version !== newest.version);
     const wanted = isLeft ? newest : present;
-    const facts = { wentBack: wentBack(own, present), after: precedingOf(file), course: courses.get(name) ?? null };
+    // The hub compares no content, but a version that is older than the hotfix seldom has its fix.
+    const isOlder = kept.length > 0 && compareVersionOrder(wanted.pair, present.pair) < 0;
+    const hotfix = isOlder ? ("lacks the fix" as const) : undefined;
+    const facts = {
+      hotfix,
+      wentBack: kept.length === 0 && wentBack(own, present),
+      after: precedingOf(file),
+      course: courses.get(name) ?? null,
+    };
     return [{ name, present, wanted, change: "none", waiting, waited, mayWait: true, isNeeded: false, ...facts }];
   });
   return inOrderOfAfter(inputs, ({ after }) => after);

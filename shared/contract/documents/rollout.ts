@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
 import { isTimeZone, parseCron } from "../../cron.ts";
+import { isHigherVersion } from "../../semver.ts";
 import {
   dnsLabel,
   duration,
@@ -149,6 +150,8 @@ const rolloutKeys = z.strictObject({
   lane: z.optional(z.enum(LANES)),
   /** The lane applies only while the file names this version. */
   laneVersion: z.optional(version),
+  /** Beside a hotfix, sites keep these higher versions, and the file has not reverted them. */
+  keep: z.optional(z.array(version)),
   /** The rollout keeps its sites even if a run of another rollout begins later. */
   exclusive: z.optional(z.boolean()),
 });
@@ -213,6 +216,11 @@ export function laneOf({ version: named, lane, laneVersion = named }: WithLane):
 
 export function isEmergency(spec: WithLane): boolean {
   return laneOf(spec) === "emergency";
+}
+
+/** Only versions above the file's own count, so a forgotten line holds no site back. */
+export function keptVersions({ version: named, keep = [] }: Pick<Rollout, "version" | "keep">): string[] {
+  return keep.filter((each) => isHigherVersion(each, named));
 }
 
 /** Returns the waves that the file itself lists. With `waves: auto`, there are none. */

@@ -6,6 +6,7 @@ import { planFleet } from "../../../cli/plan/plan-fleet.ts";
 import { APPLY_TRAILER, RELEASE_TRAILER } from "../../../shared/source/cause-trailer.ts";
 import { siteDocument } from "../../support/fleet.ts";
 import type { ModelFleet } from "../releases/model-fleet.ts";
+import { buildHotfix } from "./hotfix-folder.ts";
 import { HubLink } from "./hub-link.ts";
 import { type Reading, readState } from "./read-state.ts";
 import { type Commit, type Edit, Repository, withEdits } from "./repository.ts";
@@ -110,7 +111,10 @@ export class Pipeline {
   }
 
   #publish(action: Action): void {
-    if (action.kind === "release" && !action.isPublished) this.repository.publish(action.version, action.checkedStops);
+    if (action.kind !== "release" || action.isPublished) return;
+    const { repository } = this;
+    if (action.build.source.base === undefined) repository.publish(action.version, action.checkedStops);
+    else repository.add(buildHotfix(repository, repository.head, action.version));
   }
 
   #push(action: Action, trailer: string): void {

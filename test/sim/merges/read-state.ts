@@ -19,10 +19,12 @@ import type {
   RolloutState,
 } from "../../../cli/plan/fleet-state.ts";
 import { leftVersion } from "../../../cli/plan/versions/choose-versions.ts";
+import { lendRollouts } from "../../../cli/plan/versions/lend-rollouts.ts";
 import { NO_PAST, type PastVersion, trackRollout, UNCOMMITTED } from "../../../cli/plan/versions/tracked-rollout.ts";
 import { versionsToRead } from "../../../cli/plan/versions-to-read.ts";
 import { NOTHING_WAITS, parseWaitingFile, waitingPath } from "../../../shared/promotion/waiting-file.ts";
 import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
+import { HOTFIX, HOTFIX_SOURCE, withHotfixFolder } from "./hotfix-folder.ts";
 import type { HubLink } from "./hub-link.ts";
 import {
   build,
@@ -81,7 +83,9 @@ export function readState(reading: Reading): FleetState {
     listsWithoutFile: [],
     evidence: new Map(),
   };
-  return isBuilt ? withEvidence(reading, withContents(reading, state, versionsToRead(state, "pos"))) : state;
+  if (!isBuilt) return state;
+  const lent = lendRollouts(withHotfixFolder(state, reading), reading.request);
+  return withEvidence(reading, withContents(reading, lent, versionsToRead(lent, "pos")));
 }
 
 function readRollout({ repository, workTree }: Reading, name: string): RolloutState {
@@ -98,6 +102,8 @@ function readRollout({ repository, workTree }: Reading, name: string): RolloutSt
 
 function isReleased({ repository, log }: Reading, rollouts: readonly RolloutState[]): boolean {
   const sourcesOf = (version: string) => log.find(({ id }) => id === repository.find(version)?.manifest.source.commit);
+  const isOfHotfix = ({ spec }: RolloutState) => repository.find(spec.version)?.manifest.source.path === HOTFIX;
+  if (log[0]?.tree.has(HOTFIX_SOURCE) || rollouts.some(isOfHotfix)) return false;
   return rollouts.every(
     ({ spec, list }) =>
       (list.waiting.at(-1)?.version ?? spec.version) === spec.version && hasSameFolder(sourcesOf(spec.version), log[0]),
@@ -112,7 +118,8 @@ function hasSameFolder(a: Commit | undefined, b: Commit | undefined): boolean {
 function buildFolder({ repository: { history }, log, workTree }: Reading): FolderBuild {
   const source = sourceIn(workTree);
   const taken = history.versions.map(({ manifest }) => manifest.version);
-  const version = taken.includes(source.version) ? (taken[0] as string) : source.version;
+  const last = history.versions.find(({ manifest }) => manifest.source.path === FOLDER)?.manifest.version;
+  const version = (taken.includes(source.version) && last) || source.version;
   return {
     name: source.name,
     draft: { folder: "", treeish: "HEAD", path: FOLDER, paths: [FOLDER], edits: new Map(), leftOut: [] },
@@ -163,9 +170,8 @@ function namedVersions(log: readonly Commit[], file: string): NamedVersion[] {
   const named: NamedVersion[] = [];
   for (const { id, tree } of log.filter(({ changed }) => changed.includes(file))) {
     const version = versionIn(tree.get(file));
-    const later = named.at(-1);
-    if (later?.version === version) later.commit = id;
-    else named.push({ version, commit: id });
+    if (named.at(-1)?.version === version) named.pop();
+    named.push({ version, commit: id, keep: /^keep: \[(.*)]/m.exec(tree.get(file) ?? "")?.[1]?.split(", ") });
   }
   return named;
 }

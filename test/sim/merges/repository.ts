@@ -61,7 +61,10 @@ export class Repository {
   /** Builds the folder of `main` as this version. */
   publish(version: string, checkedStops: readonly string[], digest?: string): void {
     const commit = this.main.find(({ changed }) => changed.some(isInFolder)) as Commit;
-    const built = build(commit, this.history, version, checkedStopInputs(checkedStops));
+    this.add(build(commit, this.history, version, checkedStopInputs(checkedStops)), digest);
+  }
+
+  add(built: BuiltBundle, digest?: string): void {
     const { manifest, files } = built;
     this.versions = [{ commit: built.digest, digest: digest ?? built.digest, manifest, files }, ...this.versions];
   }

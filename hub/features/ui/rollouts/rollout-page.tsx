@@ -78,6 +78,7 @@ function Run({ page }: { page: RunPage }) {
       >
         <Badge sign={phaseLabel(run)} detail={run.recordsOnly ? "new site records" : stepText(run)} />
         {run.isEmergency && <Badge sign={{ text: "Emergency", tone: "warn", icon: "bang" }} />}
+        {run.isFast && <Badge sign={{ text: "Fast lane", tone: "moving", icon: "arrow" }} />}
         <Commit published={published} />
       </PageTitle>
       {isNewest && row !== undefined && row.stages.flat().length > 1 && (
@@ -186,7 +187,9 @@ function Details({ run, file, isNewest, keys }: RunPage & { keys: readonly strin
       </>
     ),
     Purpose: run.back && "rollback to an earlier version",
-    Lane: run.isEmergency && "emergency, without windows, soaks and freezes",
+    Lane:
+      (run.isEmergency && "emergency, without windows, soaks and freezes") ??
+      (run.isFast && "fast, with soaks of 15 minutes in planned waves"),
     Sites: `${waves.reduce((sum, wave) => sum + waveSize(wave), 0).toLocaleString("en")} in ${formatCount(waves.length, "wave")}`,
     Started: <TimeAgo at={run.startedAt} />,
     "Last step": run.since !== run.startedAt && <TimeAgo at={run.since} />,

@@ -37,5 +37,6 @@ after:
   - { rollout: base, soak: 1d }
 lane: emergency
 laneVersion: 1.4.2
+keep: [1.5.0]
 crashes: pause
 exclusive: true

@@ -70,6 +70,7 @@ export const SETTINGS: Readonly<Record<string, object>> = {
   "pausing-for-crashes": { crashes: "pause" },
   emergency: { lane: "emergency" },
   fast: { lane: "fast" },
+  "keeping-v2": { keep: ["1.2.0"] },
   planned: { waves: "auto" },
 };
 
