@@ -225,6 +225,7 @@ const HEAD: Sections = {
 export const COMMANDS: Sections = {
   "Daily work:": [
     ["fleet", "see the health of the whole fleet, or pause it", FLEET],
+    ["try", "run your changes at a test site", async () => (await import("./commands/try.ts")).tryCommand],
     [
       "release",
       "build, sign, publish and roll out a bundle",

@@ -360,6 +360,10 @@ import:
   - old/variables.ts
   - run-import.ts
 
+# Run the work tree at a test site, through the person's kubeconfig.
+try:
+  - run-trial.ts
+
 # Complete words in a shell.
 completion:
   - complete-words.ts
@@ -407,6 +411,7 @@ commands:
   - site/sign.ts
   - site/suspend.ts
   - site/verbs.ts
+  - try.ts
   - who-can.ts
 
 command-list.ts: []

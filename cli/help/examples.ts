@@ -81,6 +81,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "skerry release pos --ref v1.5.0",
     "skerry release --all --branch release",
   ],
+  try: ["skerry try pos --context lab", "skerry try pos --context lab --job load-prices"],
   revert: [
     'skerry revert pos --reason "receipts have no VAT"',
     'skerry revert pos --reason "receipts have no VAT" --branch revert/pos',

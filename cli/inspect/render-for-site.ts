@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import type { BundleManifest } from "../../shared/contract/documents/bundle-manifest.ts";
 import { formatSelector } from "../../shared/contract/documents/format-selector.ts";
-import type { Labels } from "../../shared/contract/documents/schema-types.ts";
+import type { Labels, VariableValues } from "../../shared/contract/documents/schema-types.ts";
 import type { SiteRecord } from "../../shared/contract/documents/site-record.ts";
 import { withSecrets } from "../../shared/contract/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
-import { render } from "../../shared/render/render.ts";
+import { type RenderedBundle, render } from "../../shared/render/render.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { verifyFiles, verifyForSite } from "../../shared/verify/bundle.ts";
 import { type VerifiedFile, verifyStoredFile } from "../../shared/verify/bundle-file.ts";
@@ -27,6 +27,15 @@ export async function renderForSite(
   root: TrustedRoot,
 ): Promise<KubeObject[]> {
   const record = typeof site === "string" ? await signedRecord(folder, site, root) : newRecord(site, version.manifest);
+  return renderWithRecord(version, record, root, {}).objects.map(({ object }) => object);
+}
+
+export function renderWithRecord(
+  version: VersionContent,
+  record: SiteRecord,
+  root: TrustedRoot,
+  hubValues: VariableValues,
+): RenderedBundle {
   // The view describes a site without any committed version, and without a synchronized clock.
   const view = { record, marks: null, known: [], now: 0, synced: false };
   const verified = verifyForSite(
@@ -39,10 +48,10 @@ export async function renderForSite(
   const files = verified.manifest.files.map(({ path, sha256 }): [string, VerifiedFile] => {
     return [sha256, verifyStoredFile(sha256, bytesOf.get(path) ?? new Uint8Array())];
   });
-  return render(verifyFiles(verified, new Map(files)), { record, hubValues: {} }).objects.map(({ object }) => object);
+  return render(verifyFiles(verified, new Map(files)), { record, hubValues });
 }
 
-async function signedRecord(folder: string, site: string, root: TrustedRoot): Promise<SiteRecord> {
+export async function signedRecord(folder: string, site: string, root: TrustedRoot): Promise<SiteRecord> {
   const where = `sites/${site}.json`;
   const signed = await readSignedDocument(join(folder, where));
   if (signed === null) {

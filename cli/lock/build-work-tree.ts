@@ -14,7 +14,8 @@ import { lockSources } from "./update-lock.ts";
 /**
  * Builds a folder as a release would, with its uncommitted changes, and writes no file. An image
  * that the lock lacks gets `PLACEHOLDER_DIGEST`, because it may not have been pushed yet. Prints
- * the warnings, and throws all errors. The result has the root that the release would leave.
+ * the warnings, and throws all errors. The result has the root that the release would leave, and
+ * the paths of the sources.
  */
 export async function buildWorkTree(
   context: CliContext,
@@ -22,7 +23,7 @@ export async function buildWorkTree(
   path: string,
   current: RootDocument,
   history: (name: string) => Promise<SignedHistory>,
-): Promise<{ built: BuiltBundle; root: RootDocument }> {
+): Promise<{ built: BuiltBundle; root: RootDocument; paths: readonly string[] }> {
   const opened = await openDraft(repository, path);
   context.printNotes("warning", [
     ...(await workTreeWarnings(opened)),
@@ -41,7 +42,7 @@ export async function buildWorkTree(
     ...(built === null ? missingBundleYamlNotes(draft) : []),
   ]);
   if (built === null) throw combineErrors(faults);
-  return { built, root };
+  return { built, root, paths: opened.paths };
 }
 
 async function withPlaceholders(draft: Draft, missing: readonly string[]): Promise<Draft> {
