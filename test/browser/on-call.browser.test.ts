@@ -300,3 +300,15 @@ test("a phone can sort the list, and the count of a state is what the search for
   await page.getByText("3 of 4 sites").waitFor();
   await check(page, "list-phone");
 });
+
+test("only the run of an emergency has its badge", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", { ...SOAKING, lane: "emergency", laneVersion: "1.1.0" });
+  const page = await open(lab, "/rollouts/pos");
+  const badge = page.locator(".page-title .badge", { hasText: "Emergency" });
+  await badge.waitFor();
+  await checkOnPhone(page, "emergency");
+  await page.goto(new URL("/rollouts/pos/pos-1", page.url()).href);
+  await page.getByRole("heading", { name: "pos 1.0.0" }).waitFor();
+  expect(await badge.count()).toBe(0);
+});

@@ -2,10 +2,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
+import type { FleetView } from "../../../shared/contract/api/fleet.ts";
 import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";
 import { CHECKOUT } from "../agent-image.ts";
+import { browserInWan, HUB_PAGE, SITE_PAGE } from "../browser.ts";
 import { useShop } from "../shop.ts";
 import { eventually } from "../wait.ts";
+import { webApp } from "../web-app.ts";
 
 const shop = useShop();
 const { node, fleet, registry } = shop;
@@ -68,6 +71,66 @@ test.concurrent.each([
 // The tests above have taken longer than this action's `minInterval`.
 test("the example says that DNS does not know a host", async () => {
   expect(await run("check-network -p HOST=none.shop.svc.cluster.local.")).toMatch(/DNS has no address.*exit code 1/s);
+});
+
+async function releaseTill(version: string): Promise<void> {
+  const script = 'echo "the till is open in $(hostname)"; exec httpd -f -p 8080 -h /www';
+  const manifests = webApp("till", await registry.pushApp(`till:${version}`, { script }));
+  const bundle = { repair: { sites: {}, restart: true }, logs: { sites: {} } };
+  await fleet.release("app-till", version, manifests, { bundle });
+}
+
+async function tillPod(): Promise<string> {
+  const pods = await shop.pods("app=till");
+  expect(pods).toHaveLength(1);
+  return pods[0]?.metadata.name ?? "";
+}
+
+test("in a browser, an operator reads logs and restarts the till, and the shop holds an update", async () => {
+  await releaseTill("1.0.0");
+  await shop.untilBundle("app-till", { version: "1.0.0", state: "committed" });
+  const browser = await browserInWan(node);
+  const hubPage = await browser.newPage();
+  await hubPage.goto(`${HUB_PAGE}/login?to=${encodeURIComponent("/sites/s-1?open=objects-app-till")}`);
+  await hubPage.getByLabel("Token").fill(readFileSync(join(node.folder, "token"), "utf8").trim());
+  await hubPage.getByRole("button", { name: "Sign in" }).click();
+  const till = hubPage.getByRole("article", { name: "app-till" });
+  const oldPod = await tillPod();
+  await till.getByRole("button", { name: "Logs", exact: true }).click();
+  await till.getByText(`the till is open in ${oldPod}`).waitFor();
+
+  await till.getByRole("button", { name: "Restart till" }).click();
+  const dialog = hubPage.getByRole("dialog");
+  await dialog.getByLabel("Reason").fill("it hangs");
+  await dialog.getByRole("button", { name: "Restart" }).click();
+  await dialog.getByRole("button", { name: "Close" }).click();
+  await eventually(async () => expect(await tillPod()).not.toBe(oldPod));
+  const newPod = await tillPod();
+  await till.getByText(`${newPod} Running, 1 of 1 ready`).waitFor();
+  await till.getByText(oldPod, { exact: true }).waitFor({ state: "detached" });
+  await till.getByRole("button", { name: "Refresh this output" }).click();
+  await till.getByText(`the till is open in ${newPod}`).waitFor();
+
+  const sitePage = await browser.newPage();
+  await sitePage.goto(SITE_PAGE);
+  await sitePage.getByLabel("Reason").fill("stock-taking");
+  await sitePage.getByRole("button", { name: "Hold updates" }).click();
+  const hold = sitePage.getByText("Updates have been on hold for");
+  const atFirst = await hold.innerText();
+  await eventually(async () => expect(await hold.innerText()).not.toBe(atFirst));
+  await hubPage.getByRole("main").getByText("stock-taking").first().waitFor();
+  await releaseTill("1.1.0");
+  await eventually(async () => {
+    const { runs } = JSON.parse(await node.inWan("curl", "-fsS", `${HUB_PAGE}/api/v1/fleet`)) as FleetView;
+    expect(runs.find(({ id }) => id === "app-till-2")?.waves).toMatchObject([{ counts: { held: 1 } }]);
+  });
+  await shop.untilAnswers("till", "1.0.0");
+  await hubPage.screenshot({ path: join(CHECKOUT, "test/browser/shots/node-site.png"), fullPage: true });
+  await sitePage.screenshot({ path: join(CHECKOUT, "test/browser/shots/node-hold.png"), fullPage: true });
+
+  await sitePage.getByRole("button", { name: "End the hold" }).click();
+  await shop.untilAnswers("till", "1.1.0");
+  await shop.untilBundle("app-till", { version: "1.1.0", state: "committed" });
 });
 
 test("an action that a reboot interrupts does not run again, and the waiting command gets its output", async () => {

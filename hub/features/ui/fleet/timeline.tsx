@@ -48,7 +48,7 @@ export function Timeline({ status }: { status: StatusView }) {
         </div>
       )}
       <Incomplete what="faults" since={data?.completeSince} />
-      <AsOf {...answer} what="the timeline" />
+      {(data ?? refusal) !== null && <AsOf {...answer} what="the timeline" />}
     </Section>
   );
 }
