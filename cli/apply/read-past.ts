@@ -16,6 +16,7 @@ import { remembered } from "../git/git-session.ts";
 import type { BundleFolder, Repository } from "../git/repository.ts";
 import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import type { FolderBuild, RecordState, RolloutPast, RolloutState } from "../plan/fleet-state.ts";
+import { touches } from "../plan/plan.ts";
 import { equalVersions, leftVersion } from "../plan/versions/choose-versions.ts";
 import {
   NO_PAST,
@@ -116,7 +117,7 @@ export async function withMerges(
     uneditedSince.push(version);
   }
   // A pull request is merged after this plan, whenever its commits were made.
-  const isMerged = reading.request.command === "apply" && reading.changed.size === 0;
+  const isMerged = reading.request.command === "apply" && !touches(reading.changed, draft.paths);
   const isFast = (reading.request.lane ?? rollout.spec.lane) === "fast";
   const more = {
     reverts: isEdited && past.reverts !== null ? "some" : past.reverts,

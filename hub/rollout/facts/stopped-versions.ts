@@ -145,9 +145,7 @@ function goodBefore({ run: stopping, target }: Stop, history: History): Target |
   const earlier = [...record.versions.values()].filter((run) => compareVersions(run.target, target) < 0);
   const lower = earlier.filter((run) => !isStoppedContent(run.target, history));
   const named = lower.filter((run) => comesAfter(run, stopping.id)).map((run) => run.target);
-  // If no version has completed, all that came after the first one are as unproven as this one.
-  const base = proven ?? lower[0]?.target;
-  const candidates = base === undefined ? [] : [base, ...named];
-  // If even the first version was stopped, the sites had nothing to go back to, and still run it.
-  return candidates.toSorted(compareVersions).at(-1) ?? earlier[0]?.target;
+  // If no completed version is left, the sites had nothing to go back to, and still run the first.
+  const base = proven ?? earlier[0]?.target;
+  return base && [base, ...named].toSorted(compareVersions).at(-1);
 }

@@ -59,3 +59,9 @@ test("a merge from just before a pause is no fix, although the job has built for
   const texts = planFleet(slow, request).notices.map(({ text }) => text);
   expect(texts).toContainEqual(expect.stringContaining("1.1.2 does not start by itself"));
 });
+
+test("the plan of a pull request that leaves the folder alone takes no older merge for a fix", async () => {
+  const otherFile = plan({}, { lines: { values: "{ BANNER: w3 }" } });
+  const { output } = await playStaged([ship({ vat: "m1" }), merge({ motto: "m2" }), command("pause"), otherFile]);
+  expect(output).toContain("1.1.2 does not start by itself");
+});

@@ -124,9 +124,9 @@ export class Oracle {
   accepted(names: readonly string[], refused: readonly string[]): void {
     const marks = [...refused, ...this.folder];
     const kinds = new Set(names.map((name) => name.split(":")[0]));
-    const settings = marks.map((mark) => this.#harms.get(mark)?.setting);
+    const settings = new Set(marks.map((mark) => this.#harms.get(mark)?.setting));
     for (const [mark, harm] of this.#harms) {
-      if (!settings.includes(harm.setting) || !kinds.has(CERTAIN_HARMS[harm.setting])) continue;
+      if (!settings.has(harm.setting) || !kinds.has(CERTAIN_HARMS[harm.setting])) continue;
       if (!marks.includes(mark) && !harm.isAccepted) this.#alike.add(mark);
       harm.isAccepted = true;
       this.#unused.add(mark);

@@ -62,6 +62,7 @@ export function readState(reading: Reading): FleetState {
   const files = (source.rollouts ?? []).map((name) => readRollout(reading, name));
   const isBuilt = reading.request.command === "release" || changed.size > 0 || !isReleased(reading, files);
   const built = isBuilt ? buildFolder(reading) : undefined;
+  const isProposed = [...changed].some(isInFolder);
   const former = files.flatMap(({ file, atBase }) =>
     changed.has(file) && atBase !== null ? [[file, { spec: atBase, isDeleted: false }] as const] : [],
   );
@@ -69,7 +70,7 @@ export function readState(reading: Reading): FleetState {
     now,
     root: ROOT,
     changed,
-    rollouts: built === undefined ? files : files.map((rollout) => withPast(reading, rollout, built, changed.size > 0)),
+    rollouts: built === undefined ? files : files.map((rollout) => withPast(reading, rollout, built, isProposed)),
     formerRollouts: new Map(former),
     folders: [
       { path: FOLDER, source, rollouts: source.rollouts ?? [], sources: [FOLDER], readFromMain: [], build: built },

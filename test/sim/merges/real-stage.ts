@@ -95,8 +95,10 @@ class RealStage implements Stage {
 
   async command(command: Command): Promise<boolean> {
     const { code, text } = await this.#command(command);
-    expect(code === 0, text).toBe(await this.#model.command(command));
-    return code === 0;
+    // The hub has taken a revert although it fails, because no site has a version to return to.
+    const isTaken = code === 0 || text.includes("The revert is incomplete");
+    expect(isTaken, text).toBe(await this.#model.command(command));
+    return isTaken;
   }
 
   /** The model says what to wait for. */
