@@ -1,7 +1,7 @@
 /** A fix does not wait behind the run that it mends, and a merge from before the trouble is no fix. */
 import { expect, test } from "vitest";
 import { planFleet } from "../../../cli/plan/plan-fleet.ts";
-import { command, dayPasses, job, merge, playStaged, REVERT, release, type Step, ship } from "./scripted-team.ts";
+import { command, dayPasses, job, merge, plan, playStaged, REVERT, release, type Step, ship } from "./scripted-team.ts";
 
 /** The wrong rate has reached one of three shops, and an unrelated merge waits. */
 const SPREADING = [ship({ vat: "m1" }), ship({ motto: "m2" })];
