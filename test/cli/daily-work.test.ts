@@ -158,7 +158,7 @@ test("who committed, approved and pressed?", async () => {
   await answer("rollout pause pos --reason tills --who bob");
   await answer("rollout resume pos --reason done --who bob");
   expect(await answer("rollout history pos")).toEqual([
-    "pos-2    1.1.0, rolling since 09:01, 2 of 5 sites",
+    "pos-2    1.1.0, rolling since 09:00, 2 of 5 sites",
     `         ${SOAKING}.`,
     "  09:00  Ada <ada@example.com> committed it in 7d2e5b400",
     "  09:01  pos-2 paused by bob (by the hub's token): tills",

@@ -122,6 +122,13 @@ examples:
           issuer: https://token.actions.githubusercontent.com
       rollouts: [pos-staging, pos]
       imageMirror: { platforms: [linux/amd64, linux/arm64], hub: true }
+  - title: A hotfix
+    isInGuide: true
+    text: |
+      kind: BundleSource/v1
+      name: pos
+      base: 1.4.2
+      images: [{ name: registry.example.com/till, tag: 1.4.9 }]
   - title: A version that removes the bundle
     isInGuide: true
     text: |

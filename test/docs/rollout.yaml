@@ -43,6 +43,14 @@ examples:
       sites: {}
       lane: emergency
       laneVersion: 1.4.3
+  - title: A hotfix, while some sites have a newer version
+    isInGuide: true
+    text: |
+      kind: Rollout/v1
+      bundle: pos
+      version: 1.4.3-hotfix.1
+      keep: [1.4.3]
+      sites: {}
   - title: Sites that stay on one version, whatever other rollouts bring
     text: |
       kind: Rollout/v1

@@ -128,8 +128,10 @@ test("a site that has timed out is shown with its own reason", () => {
 
 describe("a site outside the scope of a version", () => {
   const published = (number: number): [string, BundleVersion] => {
-    const { version, digest } = targetOf(number);
-    return [version, { kind: "accepted", digest, scope: [{ sites: { region: "north" } }] } as unknown as BundleVersion];
+    const { version, digest, pair } = targetOf(number);
+    const scope = [{ sites: { region: "north" } }];
+    const publication = { source: { commit: "", path: "bundles/pos" } };
+    return [version, { kind: "accepted", digest, pair, scope, publication } as unknown as BundleVersion];
   };
   const bundles = new Map([["pos", new Map([published(1), published(2)])]]);
   const completed = { phase: { kind: "completed", at: NOW }, target: targetOf(1) } as const;
