@@ -19,6 +19,7 @@ const ADDED_TO_RUNS = [
   "stateId",
   "ended",
   "isFast",
+  "change",
 ];
 
 /**
