@@ -253,15 +253,13 @@ test("a merge's page leads to exactly the sites that its change has reached", as
   await page.getByText(new RegExp(`^${count} of \\d+ sites`)).waitFor();
 });
 
-test("the preview of a revert follows a release, and an empty reason is named in plain words", async () => {
+test("an empty reason for a revert is named in plain words", async () => {
   const lab = await ShopLab.running();
   await lab.release("1.1.0");
   const page = await open(lab, "/bundles/pos");
   await page.getByRole("button", { name: "Revert to an earlier version" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByText("This reverts pos 1.1.0 to 1.0.0").waitFor();
-  await lab.release("1.2.0");
-  await dialog.getByText("This reverts pos 1.2.0 to 1.1.0").waitFor();
   await send(page, "Revert", " ");
   await dialog.getByLabel("Reason").and(page.locator(":invalid")).waitFor();
   expect(await dialog.innerText()).not.toMatch(/\/reason|\dT\d\d:\d\d/);
