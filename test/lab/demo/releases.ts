@@ -68,12 +68,12 @@ export function revert(operator: Operator, followsGuides: boolean): Part {
         await type(blockOf("sites/set-a-value.md", "git commit"));
         await until(`${shop.id} has its value`, PATIENCE_MS, async () => (await doorOf(shop)) === "welcome");
       }
-      const lines = (await type('skerry revert pos --reason "a rude greeting"')).trim().split("\n");
+      const lines = (await type('skerry revert pos --reason "a rude greeting" --push')).trim().split("\n");
       for (const line of lines) say(line);
       await everySiteRuns(stage, followsGuides ? "1.7.0" : "1.6.0", sites);
       for (const site of sites) await expectGreeting(site, "good morning");
       if (followsGuides) check((await doorOf(shop)) === "welcome", `${shop.id} keeps its own value`);
-      await operator.must(`${lines.at(-1)} && git push -q origin HEAD:main`);
+      await operator.must("! git grep -q 'go away' origin/main -- bundles/pos");
     },
   };
 }
