@@ -168,7 +168,8 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
         .waitFor();
       await stage.shot(page, "freeze-planned", false);
       await page.getByRole("button", { name: "Cancel the freeze" }).click();
-      assert.deepEqual(await send("Remove"), { who: "Ann", reason: "holidays", freeze: from });
+      const pauses = [{ who: "Ann", reason: "holidays", from, until, hasBegun: false }];
+      assert.deepEqual(await send("Remove"), { who: "Ann", reason: "holidays", freeze: from, pauses });
       stage.hub.show({ freezes: [] });
     },
   },

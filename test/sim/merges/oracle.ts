@@ -165,7 +165,10 @@ export class Oracle {
   see(scene: Scene): void {
     const before = this.scene;
     this.scene = scene;
-    if (scene.versions.length > before.versions.length) this.#useNames();
+    // The version of a cancelled job uses no name up, because no rollout file gets it.
+    const releasedIn = ({ versions: [newest = ""], rollouts }: Scene): string | undefined =>
+      rollouts.some(({ version, waiting }) => version === newest || waiting.includes(newest)) ? newest : undefined;
+    if (releasedIn(scene) !== undefined && releasedIn(scene) !== releasedIn(before)) this.#useNames();
     for (const version of scene.versions) this.#contents.getOrInsert(version, this.folder);
     for (const rollout of scene.rollouts) this.#seeRollout(rollout, this.rollout(rollout.name, before));
     for (const [index, { id, rollout, ran }] of scene.sites.entries()) {
