@@ -26,11 +26,9 @@ export const LOGS_CHECKS: readonly Check[] = [
         hub.people.set(hash, { name: role, hash, roles: [role], emails: [], createdAt: 0 });
         return stage.open({ extraHTTPHeaders: { authorization: `Bearer ${role}` } }, "sites/s-0005?open=objects-pos");
       };
-      await stage.expecting(/403/, async () => {
-        const viewer = await openAs("viewer");
-        await viewer.getByRole("button", { name: "Logs before the restart" }).click();
-        await viewer.getByText("which does not allow logs").waitFor();
-      });
+      const viewer = await openAs("viewer");
+      await viewer.getByText("till-5d9c8b7f64-x2v7k").waitFor();
+      assert.equal(await viewer.getByRole("button", { name: /^Logs/ }).count(), 0);
       const page = await openAs("operator");
       const click = async (name: string, shown: string) => {
         await page.getByRole("button", { name, exact: true }).last().click();

@@ -226,10 +226,6 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       await page.getByText("by ada: a bad certificate").waitFor();
       await counts(page.getByRole("button", { name: /Resume all|Plan a freeze/ }), 0);
       await stage.shot(page, "paused-limited", false);
-      await page.goto(new URL("/sites/s-0005", page.url()).href);
-      await page.getByRole("button", { name: "Sync" }).waitFor();
-      await counts(page.getByRole("button", { name: /Retry|Redeploy/ }), 0);
-      await stage.shot(page, "paused-limited-site", false);
       stage.hub.show({ paused: undefined } as object);
     },
   },

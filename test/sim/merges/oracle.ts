@@ -266,7 +266,7 @@ export class Oracle {
       }
       const passed = this.scene.versions.slice(this.scene.versions.indexOf(version));
       const isKept = (each: string): boolean => contents.every((marks) => marks.join() === this.contentOf(each).join());
-      const back = passed.findIndex((each, index) => index > 0 && isKept(each));
+      const back = passed.findIndex((each, index) => index > 0 && (named === version ? isKept(each) : each === named));
       const count = isAborted ? 1 : back === -1 ? passed.length : back;
       for (const each of passed.slice(0, count)) this.#stoppedVersions.add(each);
       if (named === version && proven.length === 0)
