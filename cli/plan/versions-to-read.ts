@@ -6,6 +6,7 @@ import { type FleetState, folderOf, historyOf } from "./fleet-state.ts";
 import { runningVersions, stableOf, stopsOf } from "./versions/baseline.ts";
 import { equalVersions } from "./versions/choose-versions.ts";
 import { versionBeforeHotfix } from "./versions/file-moves.ts";
+import { asOnMain } from "./versions/make-move.ts";
 import { nearTargets } from "./versions/rollbacks.ts";
 import { findPublished, type TrackedRollout, trackRollout } from "./versions/tracked-rollout.ts";
 
@@ -18,9 +19,12 @@ export function versionsToRead(state: FleetState, bundle: string): string[] {
     .map((rollout) => trackRollout(rollout, history, folderOf(state, rollout.name)?.path));
   const hasNewFile =
     rollouts.length === 0 || rollouts.some(({ atBase }) => findPublished(history, atBase?.version) === undefined);
+  // The checks of an edited file start from the rollout as it was before the edit.
+  const edited = rollouts.filter(({ atBase, spec }) => atBase !== null && atBase.version !== spec.version);
   const versions = [
     ...builds.flatMap((build) => [...equalVersions(build), build.replaces]),
     ...rollouts.flatMap((rollout) => versionsOf(state, rollout)),
+    ...edited.flatMap((rollout) => versionsOf(state, asOnMain(state, rollout))),
     ...filesAtBase(state, bundle).map(({ version }) => version),
     ...runningVersions(state, bundle, rollouts).keys(),
     ...history.versions.slice(0, hasNewFile || builds.length > 0 ? 2 : 0).map(({ manifest }) => manifest.version),

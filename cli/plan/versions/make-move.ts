@@ -174,7 +174,7 @@ function wasGood(state: FleetState, rollout: TrackedRollout, version: string): b
 }
 
 /** Returns the rollout with the version that it had before a person changed its file. */
-function asOnMain(state: FleetState, rollout: TrackedRollout): TrackedRollout {
+export function asOnMain(state: FleetState, rollout: TrackedRollout): TrackedRollout {
   const { name, spec, atBase, past } = rollout;
   const present = atBase?.version ?? null;
   const index = past.named.findIndex(({ version }) => version === present);

@@ -76,3 +76,10 @@ test("the plan of a rollback says so if the job is going to replace that version
   const { output } = await play([...unreleased, plan({}, { lines: { version: "1.1.0" } })]);
   expect(output).toMatch(/warning: .* roll back to 1\.1\.0, but .* the job then gives them 1\.1\.2/);
 });
+
+test("a person may start the newest of several versions that wait", async () => {
+  const merges = ["m1", "m2", "m3", "m4", "m5", "m6"].map((vat) => ship({ motto: vat }));
+  const team = await playStaged([...merges, plan({}, { lines: { version: "1.1.6" } })]);
+  expect((await team.production()).waiting.length).toBeGreaterThan(3);
+  expect(team.output).toContain("pos 1.1.1 -> 1.1.6");
+});
